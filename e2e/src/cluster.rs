@@ -330,6 +330,14 @@ impl Cluster {
     /// # Panics
     /// If it fails.
     pub async fn admin(&self, at: usize, ask: &str) -> serde_json::Value {
+        self.try_admin(at, ask).await.unwrap_or_else(|error| panic!("{error}"))
+    }
+
+    /// As [`admin`](Self::admin).
+    ///
+    /// # Errors
+    /// What it complains of, if it fails.
+    pub async fn try_admin(&self, at: usize, ask: &str) -> Result<serde_json::Value, String> {
         answer(self.admin_command(at), ask).await
     }
 
@@ -401,17 +409,19 @@ impl Cluster {
 pub async fn admin(address: &str, ask: &str) -> serde_json::Value {
     let mut command = Command::new(binary());
     command.args(["admin", "--json", "--address", address]);
-    answer(command, ask).await
+    answer(command, ask).await.unwrap_or_else(|error| panic!("{error}"))
 }
 
-async fn answer(mut command: Command, ask: &str) -> serde_json::Value {
+async fn answer(mut command: Command, ask: &str) -> Result<serde_json::Value, String> {
     let output = command.args(ask.split_whitespace()).output().await;
     let output = output.expect("the binary can be started");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    if output.stdout.is_empty() {
-        return serde_json::Value::Null;
+    if !output.status.success() {
+        return Err(String::from_utf8_lossy(&output.stderr).into_owned());
     }
-    serde_json::from_slice(&output.stdout).expect("is JSON")
+    if output.stdout.is_empty() {
+        return Ok(serde_json::Value::Null);
+    }
+    Ok(serde_json::from_slice(&output.stdout).expect("is JSON"))
 }
 
 /// What a member is called.

@@ -15,6 +15,7 @@ pub mod effort;
 pub mod network;
 pub mod oracle;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+pub mod partitions;
 pub mod power_loss;
 pub mod random;
 pub mod run;

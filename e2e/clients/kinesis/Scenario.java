@@ -38,8 +38,8 @@ import java.util.Set;
 public final class Scenario {
     private static final String TABLE = "Orders";
     private static final int ORDERS = 4;
-    /** Shards that must have been read: so one has a parent. */
-    private static final int SHARDS = 2;
+    /** Partitions whose shards must have been read: the table is split while this runs. */
+    private static final int PARTITIONS = 2;
 
     /** The newest version of each order that the consumer was told. */
     private static final Map<String, Long> TOLD = new HashMap<>();
@@ -68,7 +68,7 @@ public final class Scenario {
         consumer.start();
 
         long version = 0;
-        while (shardsRead() < SHARDS) {
+        while (partitionsRead() < PARTITIONS) {
             version++;
             for (int order = 0; order < ORDERS; order++) {
                 database.putItem(TABLE, Map.of(
@@ -97,8 +97,8 @@ public final class Scenario {
         return created.getTableDescription().getLatestStreamArn();
     }
 
-    private static synchronized int shardsRead() {
-        return SHARDS_READ.size();
+    private static synchronized long partitionsRead() {
+        return SHARDS_READ.stream().map(shard -> shard.substring(shard.lastIndexOf('-'))).distinct().count();
     }
 
     private static synchronized boolean isTold(long version) {

@@ -9,6 +9,7 @@ use std::{env, fs, io};
 use stator_e2e::client::ACCESS_KEY;
 use stator_e2e::cluster::Cluster;
 use stator_e2e::site::{Node, Site};
+use stator_e2e::wait::eventually;
 use tokio::process::Command;
 
 /// How long a scenario may take. The waiters of some clients poll every second at best, the AWS CLI
@@ -156,7 +157,7 @@ pub(crate) fn class_path(folder: &Path) -> String {
     classes.into_string().expect("the repository has a name in Unicode")
 }
 
-/// On a cluster whose shards are short: the library has to go from parents to their children.
+/// On a cluster whose shards are short, and whose table is split: the library has to go from parents to their children.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_kinesis_client_library_follows_a_stream() {
     let Some(folder) = built("kinesis") else { return };
@@ -164,8 +165,14 @@ async fn the_kinesis_client_library_follows_a_stream() {
     let endpoint = cluster.addresses().first().map(|address| format!("http://{address}"));
     let endpoint = endpoint.expect("there are nodes");
     let arguments = ["-classpath", &class_path(&folder), "Scenario"];
-    let (printed, complaints) =
-        output_of(Path::new("java"), &arguments, &endpoint, ACCESS_KEY).await;
+    let split = async {
+        let scan = cluster.retrying_client().scan().table_name("Orders");
+        let has_items = async || scan.clone().send().await.ok().filter(|page| page.count > 1);
+        eventually("orders for both halves", Duration::from_secs(120), has_items).await;
+        cluster.begin_split("Orders").await;
+    };
+    let ((printed, complaints), ()) =
+        tokio::join!(output_of(Path::new("java"), &arguments, &endpoint, ACCESS_KEY), split);
     assert!(printed.trim_end().ends_with("checks passed"), "{printed}{complaints}");
     cluster.assert_sound();
 }

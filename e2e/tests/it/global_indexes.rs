@@ -264,6 +264,8 @@ async fn an_index_is_the_projection_of_its_table_whatever_died() {
     traffic.goes_on(ITEMS).await;
     let failures = usize::try_from(cases(3)).expect("there are few").min(FAILURES);
     for at in (0..cluster.size()).cycle().take(failures) {
+        cluster.begin_split(&format!("{TABLE}/by-customer")).await;
+        cluster.begin_split(TABLE).await;
         cluster.kill(at).await;
         traffic.goes_on(ITEMS).await;
         cluster.start_again(at).await;
@@ -382,6 +384,7 @@ async fn an_index_that_comes_later_has_all_items_though_they_change_and_nodes_di
         if index_status(&client, "by-customer").await == Some(IndexStatus::Active) {
             break;
         }
+        cluster.begin_split(TABLE).await;
         cluster.kill(at).await;
         traffic.goes_on(BATCH).await;
         cluster.start_again(at).await;

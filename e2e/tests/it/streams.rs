@@ -250,10 +250,12 @@ async fn consumers_are_told_each_write_once_and_in_order_whatever_dies() {
     let failures = usize::try_from(cases(3)).expect("there are few");
     for at in (0..cluster.size()).cycle().take(failures) {
         consumer.until(consumer.records().len() + BETWEEN).await;
+        cluster.begin_split("Counters").await;
         cluster.kill(at).await;
         consumer.until(consumer.records().len() + BETWEEN).await;
         cluster.start_again(at).await;
     }
+    cluster.until_partitions("Counters", 2).await;
     end.store(true, Ordering::Relaxed);
     let mut acknowledged = 0;
     for writer in writers {

@@ -35,7 +35,7 @@ mod refused;
 mod table;
 
 pub use access_key::{AccessKey, AccessKeys, NewAccessKey, SecretKey};
-pub use command::{Cancel, Command, Lead, Move, Prefer, RaiseLevel, Remove, SetState};
+pub use command::{Cancel, Command, Lead, Move, Prefer, RaiseLevel, Remove, SetState, Split};
 pub use id::{Id, IdError, Named};
 pub use refused::{Failure, Reason, Refused};
 pub use table::{DeclareTable, Fate, Index, Owner, ReleaseTable, Table, TableStatus, Tables};
@@ -216,6 +216,9 @@ pub struct Partition {
     pub replicas: Vec<Id<NodeId>>,
     /// What is being changed about them.
     pub change: Option<ReplicaChange>,
+    /// The partition that is being split off, until it serves.
+    #[serde(default)]
+    pub split: Option<Id<PartitionId>>,
     /// The node whose replica leads, if that is known to the node that answers.
     pub leader: Option<Id<NodeId>>,
 }

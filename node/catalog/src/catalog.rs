@@ -30,6 +30,10 @@ pub struct Catalog {
     /// The same tables; byte order of names is the order of ListTables.
     names: SharedMap<Arc<str>, Arc<TableDescription>>,
     partitions: SharedMap<PartitionId, Arc<PartitionDescription>>,
+    /// Partitions that are being split, by their children, which have no records yet.
+    splitting: SharedMap<PartitionId, PartitionId>,
+    /// Partitions that wait for their parents.
+    waiting: SharedMap<PartitionId, Arc<PartitionDescription>>,
     /// The same partitions, table by table, ordered by the start of their ranges.
     ranges: SharedMap<TableId, Arc<Vec<Arc<PartitionDescription>>>>,
     /// Never empty once the cluster is formed: the node that formed it is implied while none has a record.
@@ -129,6 +133,29 @@ impl Catalog {
     /// A partition.
     pub fn partition(&self, id: PartitionId) -> Option<&Arc<PartitionDescription>> {
         self.partitions.get(&id)
+    }
+
+    /// The partition of which this one, which has no record yet, is being split off.
+    pub fn parent_of(&self, child: PartitionId) -> Option<&Arc<PartitionDescription>> {
+        self.partition(*self.splitting.get(&child)?)
+    }
+
+    /// The child of a partition that [waits](PartitionDescription::waits_for_parent) for it, if one does.
+    pub fn waiting_child(
+        &self,
+        parent: &PartitionDescription,
+    ) -> Option<&Arc<PartitionDescription>> {
+        let next = self.locate(parent.table, &Location::from_bytes(parent.range.end.clone()?));
+        next.filter(|next| next.waits_for_parent)
+    }
+
+    /// The partitions that are being split, or whose children wait for them.
+    pub fn unfinished_splits(&self) -> impl Iterator<Item = PartitionId> {
+        let parents = self
+            .waiting
+            .values()
+            .filter_map(|it| self.locate_before(it.table, Some(&it.range.start)));
+        self.splitting.values().copied().chain(parents.map(|parent| parent.id))
     }
 
     /// All partitions, in order of their ids.
@@ -271,6 +298,12 @@ impl Catalog {
     fn put_partition(&mut self, partition: &Arc<PartitionDescription>) {
         self.remove_partition(partition.id);
         self.partitions.insert_mut(partition.id, Arc::clone(partition));
+        if let Some(split) = &partition.split {
+            self.splitting.insert_mut(split.child, partition.id);
+        }
+        if partition.waits_for_parent {
+            self.waiting.insert_mut(partition.id, Arc::clone(partition));
+        }
         let Some(ranges) = self.ranges.get_mut(&partition.table) else {
             let first = Arc::new(vec![Arc::clone(partition)]);
             self.ranges.insert_mut(partition.table, first);
@@ -285,6 +318,10 @@ impl Catalog {
     fn remove_partition(&mut self, id: PartitionId) {
         let Some(partition) = self.partitions.get(&id).cloned() else { return };
         self.partitions.remove_mut(&id);
+        self.waiting.remove_mut(&id);
+        if let Some(split) = &partition.split {
+            self.splitting.remove_mut(&split.child);
+        }
         if let Some(ranges) = self.ranges.get_mut(&partition.table) {
             let ranges = Arc::make_mut(ranges);
             ranges.retain(|other| other.id != id);
@@ -316,8 +353,8 @@ impl Catalog {
         for partition in self.partitions.values() {
             let table =
                 self.tables.get(&partition.table).ok_or(Contradiction::Orphan(partition.id))?;
-            if partition.id >= meta.next_partition {
-                return Err(Contradiction::NeverMinted(partition.id));
+            if let Some(id) = partition.with_child().find(|id| *id >= meta.next_partition) {
+                return Err(Contradiction::NeverMinted(id));
             }
             if table.status == TableStatus::Active && !partition.ready {
                 return Err(Contradiction::NotReady(partition.id));

@@ -12,7 +12,7 @@ use stator_model::{
 use crate::access_key::ACCESS_KEYS;
 use crate::{
     AccessKeyCommand, Change, FeatureLevel, NodeCommand, NodeOutcome, NodeRefusal,
-    PartitionDescription, ReplicaCommand, ReplicaRefusal,
+    PartitionDescription, ReplicaCommand, ReplicaRefusal, SplitCommand, SplitRefusal,
 };
 
 /// What the catalog is asked to do.
@@ -76,6 +76,8 @@ pub enum Command {
     Node(NodeCommand),
     /// Something about the replicas of a partition.
     Replicas(ReplicaCommand),
+    /// Something about the range of a partition.
+    Split(SplitCommand),
     /// Something about an access key.
     AccessKey(AccessKeyCommand),
 }
@@ -169,7 +171,7 @@ pub enum Outcome {
     },
     /// Nodes or the feature level are so.
     Node(NodeOutcome),
-    /// The partition's replicas are so, or are to become so.
+    /// The partition's replicas and its range are so, or are to become so.
     Replicas(Arc<PartitionDescription>),
     /// The access key is as it was asked to be.
     AccessKeys,
@@ -427,6 +429,9 @@ pub enum Refusal {
     /// It was about the replicas of a partition.
     #[error(transparent)]
     Replicas(ReplicaRefusal),
+    /// It was about the range of a partition.
+    #[error(transparent)]
+    Split(SplitRefusal),
     /// The cluster was not formed yet.
     #[error("the cluster is not formed")]
     NotFormed,

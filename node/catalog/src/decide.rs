@@ -19,6 +19,7 @@ mod indexes;
 mod node;
 mod owner;
 mod replicas;
+mod split;
 mod time_to_live;
 mod update;
 mod votes;
@@ -76,6 +77,7 @@ impl Catalog {
             Command::PartitionDestroyed { partition } => self.partition_destroyed(*partition),
             Command::Node(command) => self.decide_node(command, now),
             Command::Replicas(command) => self.decide_replicas(*command),
+            Command::Split(command) => self.decide_split(command),
             Command::AccessKey(command) => self.decide_access_key(command),
         }
     }
@@ -177,7 +179,8 @@ impl Catalog {
         mut updated: TableDescription,
         updates: &[IndexUpdate],
     ) -> Result<Decision, Refusal> {
-        let partitions: Vec<_> = self.partitions_of(table.id).iter().map(|it| it.id).collect();
+        let partitions: Vec<_> =
+            self.partitions_of(table.id).iter().flat_map(|it| it.with_child()).collect();
         let made = indexes::update(&mut updated, updates, &partitions)?;
         self.check_level(made.is_some(), FeatureLevel::GLOBAL_INDEXES)?;
         let stays = |id: &TableId| updated.global_indexes.iter().any(|index| index.id == *id);
@@ -348,7 +351,8 @@ fn check_deletion(table: &TableDescription) -> Result<(), Refusal> {
 
 /// Whether a table that is CREATING or UPDATING need not wait for this partition.
 pub(crate) fn is_settled(partition: &PartitionDescription, table: &TableDescription) -> bool {
-    partition.ready && partition.version >= table.version
+    let is_whole = partition.split.is_none() || planted!(ActiveBeforeChild);
+    partition.ready && partition.version >= table.version && is_whole
 }
 
 fn in_use(table: &TableDescription) -> Refusal {
@@ -409,6 +413,8 @@ fn new_partition(
         ready: false,
         version: DescriptionVersion::FIRST,
         change: None,
+        split: None,
+        waits_for_parent: false,
     }
 }
 

@@ -28,9 +28,11 @@ impl FeatureLevel {
     pub const GLOBAL_INDEXES: Self = Self(5);
     /// Records of tables are flat, and settings may be added to them.
     pub const FLAT_TABLES: Self = Self(6);
+    /// Partitions may be split.
+    pub const SPLITS: Self = Self(7);
 
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
-    pub const NEXT: Self = Self(7);
+    pub const NEXT: Self = Self(8);
 
     /// The level with this number.
     pub const fn new(raw: u32) -> Self {
@@ -60,7 +62,7 @@ impl FeatureRange {
     /// What this build can read and write.
     pub const SUPPORTED: Self = Self {
         min: FeatureLevel::ONE_NODE,
-        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::FLAT_TABLES },
+        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::SPLITS },
     };
 
     /// From `min` to `max`; `None` if there is no level in it.

@@ -18,6 +18,8 @@
 //! - A name belongs to one table at a time, also while that is CREATING or DELETING.
 //! - A partition's id is minted from a counter in the same decision that makes the partition, and
 //!   never again; a partition belongs to one table for its whole life.
+//! - The new partition of a [split](PlannedSplit) has an id from the start, and a record once it can serve. Until then the replicas
+//!   of its parent stay, and its table does not become ACTIVE.
 //! - A table is ACTIVE only when all its partitions are ready.
 //! - Replicas of a partition are on different nodes. Their ids are minted from the partition's counter and
 //!   never come back. There are never fewer than three, or than there were.
@@ -45,6 +47,7 @@ mod partition;
 mod placement;
 mod record;
 mod replicas;
+mod split;
 
 pub use access_key::{AccessKey, AccessKeyCommand, AccessKeyError, AccessKeyId, Secret};
 pub use catalog::Catalog;
@@ -56,6 +59,7 @@ pub use feature::{FeatureLevel, FeatureRange};
 pub use founding::{Founding, FoundingError};
 pub use membership::{NewNode, NodeCommand, NodeOutcome, NodeRefusal};
 pub use node::{Addresses, CatalogRole, Generation, NodeDescription, NodeState};
-pub use partition::{Meta, PartitionDescription, ReplicaChange};
+pub use partition::{Meta, PartitionDescription, PlannedSplit, ReplicaChange};
 pub use placement::REPLICAS;
 pub use replicas::{ReplicaCommand, ReplicaRefusal};
+pub use split::{SplitCommand, SplitRefusal};

@@ -1,5 +1,6 @@
 //! What the catalog says of a partition, and of itself.
 
+use bytes::Bytes;
 use stator_model::{DescriptionVersion, Epoch, KeyRange, NodeId, PartitionId, ReplicaId, TableId};
 
 use crate::FeatureLevel;
@@ -30,8 +31,30 @@ pub struct PartitionDescription {
     pub version: DescriptionVersion,
     /// What its group is to change about its members, until it has.
     pub change: Option<ReplicaChange>,
+    /// How it is being split, until the new partition serves. Its replicas stay as they are meanwhile.
+    pub split: Option<PlannedSplit>,
+    /// It was split off the partition before it, and must not feed global indexes until they have all that was written before the split.
+    /// Otherwise an old entry could replace a newer one. Neither of the two is split meanwhile.
+    pub waits_for_parent: bool,
     /// The id of the next replica that it gets. All lower ones are spent.
     pub next_replica: ReplicaId,
+}
+
+/// A split that is under way. The left half stays the partition, and the rest becomes another one, its child, on the same nodes.
+///
+/// ```text
+///            Begin                             Done
+/// one range ───────► the range, and the plan ──────► two partitions
+/// ```
+///
+/// The leader of the partition makes the cut, in its own log. The leader of the child reports with `Done` that there is one: so a child has
+/// a record once most of its replicas hold its data. Until then the parent's nodes pass requests on to it. A plan is never given up.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PlannedSplit {
+    /// The first location of the child.
+    pub border: Bytes,
+    /// The child.
+    pub child: PartitionId,
 }
 
 /// A change of a partition's replicas that is under way: at most one comes and one goes.
@@ -79,6 +102,24 @@ impl PartitionDescription {
             None => target.extend(add),
         }
         target
+    }
+
+    /// Its id, and that of the child that is planned.
+    pub fn with_child(&self) -> impl Iterator<Item = PartitionId> + use<> {
+        std::iter::once(self.id).chain(self.split.as_ref().map(|split| split.child))
+    }
+
+    /// What the planned child will be. Its leader has yet to report under which version it runs.
+    pub fn child(&self) -> Option<Self> {
+        let PlannedSplit { border, child } = self.split.as_ref()?;
+        let (_, range) = self.range.cut(border)?;
+        let (epoch, version) = (self.epoch.next(), DescriptionVersion::FIRST);
+        Some(Self { id: *child, range, epoch, version, split: None, ..self.clone() })
+    }
+
+    /// Whether its replicas are being changed, or its range is.
+    pub const fn is_changing(&self) -> bool {
+        self.change.is_some() || self.split.is_some()
     }
 
     /// Whether a change was cancelled, and the group is still on its way back to `replicas`.

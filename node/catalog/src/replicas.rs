@@ -94,7 +94,7 @@ pub enum ReplicaRefusal {
         /// The partition.
         partition: PartitionId,
     },
-    /// One change at a time: wait for it, or cancel it.
+    /// One change at a time: wait for it, or cancel it. A split counts as one, and cannot be cancelled.
     #[error("the replicas of partition {partition} are being changed: wait for it, or cancel that")]
     UnderWay {
         /// The partition.

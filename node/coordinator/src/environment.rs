@@ -58,6 +58,12 @@ pub trait Environment: Send + Sync + 'static {
     fn step(&self) -> impl Future<Output = ()> + Send {
         std::future::ready(())
     }
+    /// Reads much of the store, on a thread that no request needs. `None` if the node ends first.
+    fn read_apart<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&dyn Engine) -> T + Send + 'static,
+    ) -> impl Future<Output = Option<T>> + Send;
+
     /// Does all of these side by side.
     fn all<F>(&self, work: Vec<F>) -> impl Future<Output = Vec<F::Output>> + Send
     where

@@ -63,9 +63,10 @@ fn decode(bytes: &[u8]) -> Option<TableStatistics> {
     Some(held)
 }
 
+/// IMPORTANT: counters wrap. Of partitions that were one only the sum is right, and one of them may count below zero.
 fn add(sum: &mut TableStatistics, more: &TableStatistics) {
-    sum.items = sum.items.saturating_add(more.items);
-    sum.bytes = sum.bytes.saturating_add(more.bytes);
+    sum.items = sum.items.wrapping_add(more.items);
+    sum.bytes = sum.bytes.wrapping_add(more.bytes);
     for (index, (entries, bytes)) in &more.local_indexes {
         sum.add_local_index(*index, *entries, *bytes);
     }
@@ -91,6 +92,8 @@ async fn of_one(here: &impl Environment, table: TableId) -> (TableStatistics, bo
         for partition in picture.catalog.partitions_of(table) {
             if let Some(handle) = picture.replicas.get(&partition.id) {
                 count(&mut sum, handle);
+                // While it is split, the child's share is missing or counted twice.
+                is_all &= handle.range() == partition.range;
                 continue;
             }
             let mut nodes = partition.replicas.iter().map(|(node, _)| *node);
@@ -110,7 +113,17 @@ async fn of_one(here: &impl Environment, table: TableId) -> (TableStatistics, bo
             None => is_all = false,
         }
     }
-    (sum, is_all)
+    (whole(sum), is_all)
+}
+
+/// What is shown of a sum. It is below zero only where a part of it is missing.
+fn whole(mut sum: TableStatistics) -> TableStatistics {
+    let whole = |count: u64| if count.cast_signed() < 0 { 0 } else { count };
+    (sum.items, sum.bytes) = (whole(sum.items), whole(sum.bytes));
+    for (entries, bytes) in sum.local_indexes.values_mut() {
+        (*entries, *bytes) = (whole(*entries), whole(*bytes));
+    }
+    sum
 }
 
 /// Answers another node what the replicas here hold of these partitions.
@@ -129,8 +142,8 @@ pub fn answer(here: &impl Environment, ids: &[u8]) -> Bytes {
 /// Adds what a replica holds, as of what it has applied.
 fn count(sum: &mut TableStatistics, replica: &ReplicaHandle) {
     let (items, bytes) = replica.statistics();
-    sum.items += items;
-    sum.bytes += bytes;
+    sum.items = sum.items.wrapping_add(items);
+    sum.bytes = sum.bytes.wrapping_add(bytes);
     for held in replica.local_indexes() {
         sum.add_local_index(held.index, held.entries, held.bytes);
     }

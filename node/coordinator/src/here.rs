@@ -22,6 +22,20 @@ pub fn replica(here: &impl Environment, partition: PartitionId) -> Option<Arc<Re
     here.view(|picture| picture.replicas.get(&partition).cloned())
 }
 
+/// The replica here that has what the catalog shows in a partition: its own or, once it is split, that of its planned child. So requests do not
+/// wait for the catalog to learn of a split.
+fn holder(
+    here: &impl Environment,
+    partition: PartitionId,
+    holds: impl Fn(&ReplicaHandle) -> bool,
+) -> Option<Arc<ReplicaHandle>> {
+    here.view(|picture| {
+        let holding = |id| picture.replicas.get(&id).filter(|handle| holds(handle)).cloned();
+        holding(partition)
+            .or_else(|| holding(picture.catalog.partition(partition)?.split.as_ref()?.child))
+    })
+}
+
 /// Hands a command to the replica here.
 ///
 /// # Errors
@@ -32,9 +46,10 @@ pub(crate) async fn submit(
     command: Box<ItemCommand>,
     deadline: Duration,
 ) -> Result<Attempt, ApiError> {
-    let Some(handle) = replica(here, partition) else {
+    let Some(handle) = holder(here, partition, |it| it.contains(command.location())) else {
         return Ok(Attempt::NotLeader(command, None));
     };
+    let partition = handle.partition();
     if command.adds_data() && handle.is_serving() {
         here.has_room()?;
     }
@@ -78,15 +93,17 @@ pub(crate) async fn look_up(
     part: &Part,
     deadline: Duration,
 ) -> Result<Option<PartContent>, ApiError> {
-    let Some(handle) = replica(here, partition) else { return Ok(None) };
+    let Some(handle) = holder(here, partition, |it| it.covers(&part.place)) else {
+        return Ok(None);
+    };
     if !may_read(here, &handle, part.consistent, deadline).await {
         return Ok(None);
     }
     here.step().await;
     let found = readable(here, partition, read(here.engine(), &handle, &part.place))?;
     here.step().await;
-    // A replica that has ended meanwhile may have lost its tablet meanwhile.
-    if handle.has_ended() {
+    // IMPORTANT: after it was read.
+    if !handle.vouches_for(&part.place) {
         return Ok(None);
     }
     if !part.consistent && !handle.is_serving() {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stator_catalog::PartitionDescription;
-use stator_model::{GlobalIndex, NodeId, TableDescription, TableId, Timestamp};
+use stator_model::{GlobalIndex, KeyRange, NodeId, TableDescription, TableId, Timestamp};
 use stator_operation::feed::{Delivery, Feed, Taken};
 use stator_replica::feed::{self, FeedRequest, IndexProgress};
 use stator_replica::{Event, NotDone, Published, ReplicaHandle, Upkeep};
@@ -17,6 +17,9 @@ use crate::elsewhere::{self, learn};
 use crate::follower::{Follower, follow};
 use crate::here::replica;
 use crate::{DEADLINE, Environment, Known, Noted};
+
+/// How long a child waits for a newer catalog before it looks again anyway.
+const LOOK_AGAIN: Duration = Duration::from_millis(200);
 
 /// The partitions that are led here, with each index that they feed.
 pub fn to_feed(picture: &Published) -> Vec<(Arc<ReplicaHandle>, TableId)> {
@@ -36,8 +39,8 @@ pub fn to_feed(picture: &Published) -> Vec<(Arc<ReplicaHandle>, TableId)> {
 /// The partitions of a table that are led here, each with when it was changed last.
 pub fn changes_of(here: &impl Environment, table: TableId) -> Vec<(Arc<ReplicaHandle>, Timestamp)> {
     let led = here.view(|picture| {
-        let partitions = picture.catalog.partitions_of(table).iter();
-        let here = partitions.filter_map(|partition| picture.replicas.get(&partition.id));
+        let partitions = picture.catalog.partitions_of(table).iter().flat_map(|it| it.with_child());
+        let here = partitions.filter_map(|partition| picture.replicas.get(&partition));
         here.filter(|handle| handle.is_serving()).cloned().collect::<Vec<_>>()
     });
     let last = |handle: Arc<ReplicaHandle>| {
@@ -108,7 +111,7 @@ impl Follower for Feeding {
 
     async fn hand_out(&self, here: &impl Environment, handle: &ReplicaHandle, feed: Feed) -> bool {
         let oldest = feed.changes.iter().find_map(|change| change.at);
-        if !deliver(here, handle, feed).await {
+        if !may_feed(here, handle).await || !deliver(here, handle, feed).await {
             return false;
         }
         if let Some(oldest) = oldest {
@@ -141,30 +144,71 @@ impl Follower for Feeding {
     }
 }
 
-/// Feeds the partitions of an index, each its part, until all have taken it. `false` if it is not for this node to feed any more.
-async fn deliver(here: &impl Environment, source: &ReplicaHandle, feed: Feed) -> bool {
-    let parts = here.view(|picture| feed.split(&picture.catalog));
-    let parts = parts.into_iter().map(|part| feed_part(here, source, part));
-    here.all(parts.collect()).await.into_iter().all(|is_taken| is_taken)
+/// Waits until a partition does not [wait for its parent](PartitionDescription::waits_for_parent). `false` if it is not led here any more.
+async fn may_feed(here: &impl Environment, handle: &ReplicaHandle) -> bool {
+    let waits = |picture: &Published| {
+        picture.catalog.partition(handle.partition()).is_some_and(|it| it.waits_for_parent)
+    };
+    while handle.is_serving() && here.view(waits) {
+        here.changed(LOOK_AGAIN).await;
+    }
+    handle.is_serving()
 }
 
-async fn feed_part(here: &impl Environment, source: &ReplicaHandle, feed: Feed) -> bool {
+/// Has every partition of an index note that it has all changes of a source up to then, which must be true. From then on they ignore items that
+/// an earlier leader of the source read before. `false` if it is not for this node to do any more.
+pub(crate) async fn fence(
+    here: &impl Environment,
+    source: &ReplicaHandle,
+    index: TableId,
+    until: Timestamp,
+) -> bool {
+    let (changes, range) = (Vec::new(), Some(KeyRange::ALL));
+    deliver(here, source, Feed { index, source: source.partition(), until, changes, range }).await
+}
+
+/// What became of the part of a feed that was for one partition.
+enum Delivered {
+    /// It is taken.
+    All,
+    /// The partition was split. This is left, and is for several partitions now.
+    Left(Feed),
+    /// It is not for this node to feed any more.
+    GivenUp,
+}
+
+/// Feeds the partitions of an index, each its part, until all have taken it. `false` if it is not for this node to feed any more.
+async fn deliver(here: &impl Environment, source: &ReplicaHandle, feed: Feed) -> bool {
+    let mut left = vec![feed];
+    while let Some(feed) = left.pop() {
+        let parts = here.view(|picture| feed.split(&picture.catalog));
+        let parts = parts.into_iter().map(|part| feed_part(here, source, part));
+        for delivered in here.all(parts.collect()).await {
+            match delivered {
+                Delivered::All => {}
+                Delivered::Left(feed) => left.push(feed),
+                Delivered::GivenUp => return false,
+            }
+        }
+    }
+    true
+}
+
+async fn feed_part(here: &impl Environment, source: &ReplicaHandle, feed: Feed) -> Delivered {
     let mut delivery = Delivery::new(feed);
     for attempt in 0_usize.. {
         let feed = delivery.next();
-        let Some(first) = feed.changes.first().map(|change| &change.location) else {
-            return true;
-        };
-        if !source.is_serving() {
-            return false;
-        }
+        let Some(first) = feed.location() else { return Delivered::All };
         let found = here.view(|picture| {
-            let partition = picture.catalog.locate(feed.index, first)?;
+            let partition = picture.catalog.locate(feed.index, &first)?;
             let leader = Known::new(here, picture).leader(partition.id);
-            Some((partition.id, leader.unwrap_or_else(|| in_turn(partition, attempt))))
+            Some((Arc::clone(partition), leader.unwrap_or_else(|| in_turn(partition, attempt))))
         });
-        // The index is on its way out.
-        let Some((partition, node)) = found else { return false };
+        // Without a partition the index is on its way out.
+        let Some((partition, node)) = found.filter(|_| source.is_serving()) else { break };
+        if !delivery.left().lies_in(&partition.range) {
+            return Delivered::Left(delivery.left().clone());
+        }
         let taken = if node == here.id() {
             take(here, feed).await
         } else {
@@ -173,23 +217,22 @@ async fn feed_part(here: &impl Environment, source: &ReplicaHandle, feed: Feed) 
                 Taken::Yes => Some(node),
                 Taken::No(leader) => leader,
             };
-            learn(here, Some(partition), leader);
+            learn(here, Some(partition.id), leader);
             taken
         };
         if taken != Taken::Yes {
             here.sleep(delivery.refused()).await;
         } else if delivery.taken() {
-            return true;
+            return Delivered::All;
         }
     }
-    false
+    Delivered::GivenUp
 }
 
 /// Takes what an index is fed, if its partition is led here.
 pub async fn take(here: &impl Environment, feed: Feed) -> Taken {
-    let first = feed.changes.first().map(|change| &change.location);
-    let partition = first.and_then(|first| {
-        here.view(|picture| picture.catalog.locate(feed.index, first).map(|found| found.id))
+    let partition = feed.location().and_then(|first| {
+        here.view(|picture| picture.catalog.locate(feed.index, &first).map(|found| found.id))
     });
     let handle = partition.and_then(|partition| replica(here, partition));
     let Some(handle) = handle else { return Taken::No(None) };

@@ -5,7 +5,7 @@
 //!   an operator's order ─► operators ───┤
 //!                              │
 //!                              └─► elsewhere: another node ─► serve, there
-//!   by itself ─► indexes, expiry, upkeep ─► the same ways
+//!   by itself ─► indexes, expiry, upkeep, splits ─► the same ways
 //! ```
 //!
 //! Everything here runs in an [`Environment`]: a server with threads, clocks and sockets, or the simulator, which runs the same functions
@@ -28,6 +28,7 @@ mod leader;
 pub mod operators;
 pub mod serve;
 mod shared;
+pub mod splits;
 pub mod tables;
 mod unfinished;
 pub mod upkeep;

@@ -1,20 +1,20 @@
 //! What operators ask for: nodes that come and go, replicas, leaders, access keys, and tables of Kubernetes objects.
 //!
-//! An order may come to any node. The one that leads the group that it is about carries it out: the catalog, or the partition that another
-//! node is to lead. The node that was asked answers once its own catalog says the same. An order that is refused although things are as it
+//! An order may come to any node. The one that leads the group that it is about carries it out: the catalog, or the partition that is to
+//! be split or led by another node. The node that was asked answers once its own catalog says the same. An order that is refused although things are as it
 //! wants them was given twice, and counts as done.
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use stator_admin::api::{Command, DeclareTable, Failure, Lead, Reason, ReleaseTable};
-use stator_catalog::{Catalog, Command as CatalogCommand};
-use stator_model::{LogIndex, NodeId, PartitionId};
+use stator_catalog::{Catalog, Command as CatalogCommand, SplitCommand};
+use stator_model::{Epoch, LogIndex, NodeId, PartitionId};
 use stator_operation::Operation;
 use stator_protocol::ApiError;
 use stator_replica::Event;
 
-use self::catalog::{is_so, to_catalog};
+use self::catalog::{PartitionCommand, is_so, to_catalog};
 use crate::elsewhere::misunderstood;
 use crate::tables::{NotMade, has_catalog_up_to, propose};
 use crate::{
@@ -26,6 +26,7 @@ mod access_key;
 mod answer;
 mod catalog;
 mod order;
+mod split;
 mod table;
 
 pub use self::answer::Answer;
@@ -65,8 +66,14 @@ pub async fn operate(here: &impl Environment, order: &Order) -> Result<(), Failu
             here.view(|picture| can_lead(&picture.catalog, *lead))?;
             lead.partition.0
         }
+        Order::Command(Command::Split(split)) => {
+            here.view(|picture| exists(&picture.catalog, split.partition.0))?;
+            split.partition.0
+        }
         Order::Command(_)
         | Order::DeclareTable(..)
+        | Order::SplitAt(..)
+        | Order::ReleaseChild(_)
         | Order::ReleaseTable(..)
         | Order::PutAccessKey(..)
         | Order::DeleteAccessKey(_) => PartitionId::CATALOG,
@@ -135,14 +142,25 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
         }
         Order::PutAccessKey(id, new) => access_key::put(id, new),
         Order::DeleteAccessKey(id) => access_key::delete(id),
+        Order::SplitAt(split, border) => Ok(CatalogCommand::Split(SplitCommand::Begin {
+            partition: split.partition.0,
+            epoch: Epoch::new(split.epoch),
+            border: Bytes::copy_from_slice(border),
+        })),
+        Order::ReleaseChild(child) => {
+            Ok(CatalogCommand::Split(SplitCommand::Release { partition: PartitionId::new(*child) }))
+        }
         Order::Command(command) => match to_catalog(*command) {
             Ok(command) => Ok(command),
-            Err(lead) => return hand_over(here, lead, deadline).await,
+            Err(PartitionCommand::Lead(lead)) => return hand_over(here, lead, deadline).await,
+            Err(PartitionCommand::Split(split)) => return split::in_half(here, split).await,
         },
     };
     let is_so = |catalog: &Catalog| match order {
         Order::Command(command) => is_so(catalog, *command),
-        Order::DeclareTable(..)
+        Order::SplitAt(split, _) => is_so(catalog, Command::Split(*split)),
+        Order::ReleaseChild(_)
+        | Order::DeclareTable(..)
         | Order::ReleaseTable(..)
         | Order::PutAccessKey(..)
         | Order::DeleteAccessKey(_) => false,
@@ -249,14 +267,20 @@ fn not_leader(here: &impl Environment, leader: Option<NodeId>) -> Answer {
 /// Whether a node can lead a partition at all.
 fn can_lead(catalog: &Catalog, lead: Lead) -> Result<(), Failure> {
     let (partition, to) = (lead.partition.0, lead.to.0);
-    if partition != PartitionId::CATALOG && catalog.partition(partition).is_none() {
-        return Err(Failure::new(Reason::NotFound, format!("there is no partition {partition}")));
+    if partition != PartitionId::CATALOG {
+        exists(catalog, partition)?;
     }
     if members(catalog, partition).contains(&to) {
         return Ok(());
     }
     let message = format!("{to} has no replica of {partition} that could lead: name one that has");
     Err(Failure::new(Reason::Conflict, message))
+}
+
+/// Whether a table has this partition.
+fn exists(catalog: &Catalog, partition: PartitionId) -> Result<(), Failure> {
+    let missing = || Failure::new(Reason::NotFound, format!("there is no partition {partition}"));
+    catalog.partition(partition).map(drop).ok_or_else(missing)
 }
 
 /// An error for clients, as operators read it.

@@ -351,10 +351,57 @@ impl KeyRange {
         self.intersect(&Self { start: Bytes::new(), end: Some(location.0.clone()) })
     }
 
+    /// The locations that have the hash of this one: its item collection, which local indexes keep in one partition.
+    pub fn of_hash(location: &[u8]) -> Self {
+        let bound = |hash: u64| Bytes::copy_from_slice(&hash.to_be_bytes());
+        let hash = hash_at(location);
+        Self { start: bound(hash), end: hash.checked_add(1).map(bound) }
+    }
+
+    /// The hash that halves the range, as the first location behind it; `None` if no hash lies inside. All items of one partition key stay on
+    /// one side of it.
+    pub fn middle(&self) -> Option<Bytes> {
+        let first = u128::from(hash_at(&self.start));
+        let end = self.end.as_deref().map_or(1 << 64, |end| u128::from(hash_at(end)));
+        let middle = u64::try_from(first.midpoint(end)).ok()?;
+        Some(Bytes::copy_from_slice(&middle.to_be_bytes()))
+            .filter(|middle| self.cut(middle).is_some())
+    }
+
+    /// What lies before a location, and the rest; `None` if one of them would be empty.
+    pub fn cut(&self, border: &Bytes) -> Option<(Self, Self)> {
+        let is_inside = self.start < *border && self.end.as_ref().is_none_or(|end| border < end);
+        let left = Self { start: self.start.clone(), end: Some(border.clone()) };
+        let right = Self { start: border.clone(), end: self.end.clone() };
+        is_inside.then_some((left, right))
+    }
+
+    /// Whether all of another range lies inside.
+    pub fn covers(&self, other: &Self) -> bool {
+        let ends_inside = match (&self.end, &other.end) {
+            (None, _) => true,
+            (Some(_), None) => false,
+            (Some(end), Some(other)) => other <= end,
+        };
+        self.start <= other.start && ends_inside
+    }
+
     /// Whether `location` lies inside.
     pub fn contains(&self, location: &Location) -> bool {
-        location.0 >= self.start && self.end.as_ref().is_none_or(|end| location.0 < *end)
+        self.holds(&location.0)
     }
+
+    /// Whether the location with these bytes lies inside.
+    pub fn holds(&self, location: &[u8]) -> bool {
+        *location >= *self.start && self.end.as_deref().is_none_or(|end| location < end)
+    }
+}
+
+/// The hash with which a bound of a range begins.
+fn hash_at(bound: &[u8]) -> u64 {
+    let mut hash = [0; 8];
+    hash.iter_mut().zip(bound).for_each(|(place, byte)| *place = *byte);
+    u64::from_be_bytes(hash)
 }
 
 #[cfg(test)]

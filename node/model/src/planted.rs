@@ -149,6 +149,38 @@ defects! {
     /// A report about members that were wanted in an earlier epoch is taken for one about those of now.
     StaleEpochAccepted,
 
+    // Splits.
+    /// A replica answers reads of what was split off its partition.
+    ReadBeyondRange,
+    /// A partition that was split off takes writes before the store has synced the split.
+    ChildOpenedTooEarly,
+    /// A tablet that partitions share is dropped with the first of them.
+    SharedTabletDropped,
+    /// A snapshot holds what was split off its partition.
+    SiblingInSnapshot,
+    /// What a partition leaves in a tablet that others use stays there.
+    LeftInSharedTablet,
+    /// A leader goes on evaluating while its split is under way, and apply takes what it wrote.
+    EvaluatesWhileSplitting,
+    /// The item at the border stays with the parent, and belongs to the child too.
+    BorderInBothHalves,
+    /// A replica that has a split in its log takes a snapshot in its place.
+    SplitSkippedBySnapshot,
+    /// A start takes a child that was not opened yet for what a partition has left behind.
+    ChildClearedAtStart,
+    /// A child feeds indexes before they have all that its parent wrote.
+    ChildFeedsTooEarly,
+    /// A child does not go on with the filling of an index.
+    ChildNotFilling,
+    /// Indexes do not learn that items which the parent sent before a split are outdated.
+    SplitNotFenced,
+    /// The child of a partition of an index does not know how far its sources are applied.
+    SourcesNotCopied,
+    /// The first shard of a child follows none.
+    ShardWithoutParent,
+    /// A table becomes ACTIVE although a child does not know its description.
+    ActiveBeforeChild,
+
     // The catalog.
     /// A name that a table has is given to another.
     NameGivenTwice,

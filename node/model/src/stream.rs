@@ -70,7 +70,7 @@ pub struct Shard {
     pub stream: UnixMillis,
     /// Its records are later than this.
     pub started: Timestamp,
-    /// When the shard started that it follows, in the same partition.
+    /// When the shard started that it follows: in the same partition or, if a split began both this shard and its partition, in the parent.
     pub parent: Option<Timestamp>,
     /// Its records are not later than this; `None` as long as more are written.
     pub ended: Option<Timestamp>,

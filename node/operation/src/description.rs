@@ -28,10 +28,10 @@ pub struct TableStatistics {
 }
 
 impl TableStatistics {
-    /// Adds what a partition holds of a local index.
+    /// Adds what a partition holds of a local index. Counters wrap: only the sum of all partitions is right.
     pub fn add_local_index(&mut self, index: LocalIndexId, entries: u64, bytes: u64) {
         let sum = self.local_indexes.entry(index).or_default();
-        *sum = (sum.0 + entries, sum.1 + bytes);
+        *sum = (sum.0.wrapping_add(entries), sum.1.wrapping_add(bytes));
     }
 }
 

@@ -13,7 +13,7 @@ use prost::Message;
 use stator_catalog::Catalog;
 use stator_model::binary::BinaryItem;
 use stator_model::{
-    Item, ItemView as _, Location, NodeId, PartitionId, TableId, Timestamp, to_item,
+    Item, ItemView as _, KeyRange, Location, NodeId, PartitionId, TableId, Timestamp, to_item,
 };
 
 use crate::wire::Error;
@@ -27,8 +27,10 @@ pub struct Feed {
     pub source: PartitionId,
     /// It has sent everything up to then, with this.
     pub until: Timestamp,
-    /// The changes, in their order. There is at least one.
+    /// The changes, in their order. There is at least one, unless there is a range.
     pub changes: Vec<EntryChange>,
+    /// A range of the index that has to learn how far the source is, although nothing changes there.
+    pub range: Option<KeyRange>,
 }
 
 /// What a change of an item makes of an entry.
@@ -71,6 +73,10 @@ struct FeedMessage {
     until: u64,
     #[prost(message, repeated, tag = "4")]
     changes: Vec<ChangeMessage>,
+    #[prost(bytes = "bytes", optional, tag = "5")]
+    range_start: Option<Bytes>,
+    #[prost(bytes = "bytes", optional, tag = "6")]
+    range_end: Option<Bytes>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -99,15 +105,33 @@ impl Feed {
         self.changes.iter().any(|change| change.entry.is_some())
     }
 
-    /// These changes, each for the partition that holds it: one feed for each.
+    /// The location by which its partition is found; `None` if there is nothing to send.
+    pub fn location(&self) -> Option<Location> {
+        let start = self.range.as_ref().map(|range| Location::from_bytes(range.start.clone()));
+        start.or_else(|| self.changes.first().map(|change| change.location.clone()))
+    }
+
+    /// Whether all of it is for the partition with this range.
+    pub fn lies_in(&self, partition: &KeyRange) -> bool {
+        self.range.as_ref().is_none_or(|range| partition.covers(range))
+            && self.changes.iter().all(|change| partition.contains(&change.location))
+    }
+
+    /// One feed for each partition that holds a part of this one.
     pub fn split(self, catalog: &Catalog) -> Vec<Self> {
-        let Self { index, source, until, changes } = self;
+        let Self { index, source, until, changes, range } = self;
+        if let Some(range) = range {
+            let parts = catalog.partitions_of(index).iter().map(|it| it.range.intersect(&range));
+            let feed =
+                |range| Self { index, source, until, changes: Vec::new(), range: Some(range) };
+            return parts.filter(|part| !part.is_empty()).map(feed).collect();
+        }
         let mut of_partition: BTreeMap<Option<PartitionId>, Vec<EntryChange>> = BTreeMap::new();
         for change in changes {
             let partition = catalog.locate(index, &change.location).map(|found| found.id);
             of_partition.entry(partition).or_default().push(change);
         }
-        let feed = |changes| Self { index, source, until, changes };
+        let feed = |changes| Self { index, source, until, changes, range: None };
         of_partition.into_values().map(feed).collect()
     }
 
@@ -127,6 +151,8 @@ impl Feed {
             source: self.source.get(),
             until: self.until.bits(),
             changes: self.changes.iter().map(change).collect(),
+            range_start: self.range.as_ref().map(|range| range.start.clone()),
+            range_end: self.range.as_ref().and_then(|range| range.end.clone()),
         };
         let mut bytes = BytesMut::with_capacity(1 + message.encoded_len());
         bytes.put_u8(VERSION);
@@ -158,7 +184,8 @@ impl Feed {
         let changes: Result<Vec<EntryChange>, Error> =
             message.changes.into_iter().map(change).collect();
         let changes = changes?;
-        if changes.is_empty() {
+        let range = message.range_start.map(|start| KeyRange { start, end: message.range_end });
+        if changes.is_empty() != range.is_some() {
             return Err(Error::Field("changes"));
         }
         Ok(Self {
@@ -166,6 +193,7 @@ impl Feed {
             source: PartitionId::new(message.source),
             until: Timestamp::from_bits(message.until),
             changes,
+            range,
         })
     }
 }
@@ -185,7 +213,7 @@ impl Delivery {
 
     /// What goes next: all that is left, or the first part of that if not even so much was taken.
     pub fn next(&self) -> Feed {
-        let Feed { index, source, until, ref changes } = self.left;
+        let Feed { index, source, until, ref changes, ref range } = self.left;
         let (first, rest) = changes.split_at(self.cut());
         // IMPORTANT: all changes up to the moment that is said, and so all of one moment.
         let last = first.last().and_then(|change| change.at);
@@ -193,7 +221,12 @@ impl Delivery {
             Some(_) => last.unwrap_or(until),
             None => until,
         };
-        Feed { index, source, until, changes: first.to_vec() }
+        Feed { index, source, until, changes: first.to_vec(), range: range.clone() }
+    }
+
+    /// All that is not taken.
+    pub const fn left(&self) -> &Feed {
+        &self.left
     }
 
     /// What went is taken. Returns whether that was all.
@@ -264,6 +297,7 @@ mod tests {
             entry,
         };
         let feed = Feed {
+            range: None,
             index: TableId::from_bytes(*b"fedcba9876543210"),
             source: PartitionId::new(3),
             until: Timestamp::from_bits(5),
@@ -289,7 +323,7 @@ mod tests {
         // Two changes of one moment, and items that were there before.
         let changes = [1, 2, 2, 3, 4, 5, 0, 0].map(change).to_vec();
         let (index, source) = (TableId::from_bytes([1; 16]), PartitionId::new(3));
-        let feed = Feed { index, source, until: Timestamp::from_bits(9), changes };
+        let feed = Feed { range: None, index, source, until: Timestamp::from_bits(9), changes };
         let mut delivery = Delivery::new(feed.clone());
         assert_eq!(delivery.next(), feed);
         let pauses: Vec<_> = (0..9).map(|_| delivery.refused().as_millis()).collect();

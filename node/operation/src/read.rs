@@ -180,6 +180,10 @@ pub struct Shards {
     pub highest: Timestamp,
     /// Records from then or before went before their time, if any did.
     pub trimmed: Timestamp,
+    /// The partition that this one was split off, and when.
+    pub origin: Option<(PartitionId, Timestamp)>,
+    /// The partition whose range follows, if a split made their border: the reader may not know it.
+    pub next: Option<PartitionId>,
 }
 
 /// What was found of a shard.

@@ -74,7 +74,8 @@ pub(crate) fn error(refusal: &Refusal) -> ApiError {
         | Refusal::AlreadyConfigured { .. }
         | Refusal::TooManyAccessKeys
         | Refusal::Node(_)
-        | Refusal::Replicas(_) => ApiError::internal(),
+        | Refusal::Replicas(_)
+        | Refusal::Split(_) => ApiError::internal(),
     }
 }
 

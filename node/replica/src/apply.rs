@@ -17,10 +17,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stator_model::{LocalIndexId, LogIndex, PartitionId, TabletId, Term, planted};
-use stator_store::state::{ConfState, IndexTotals, OpenShard, PartitionState};
+use stator_store::state::{ConfState, IndexTotals, LastSplit, OpenShard, Origin, PartitionState};
 use stator_store::{Batch, Engine, keys};
 
-use crate::entry::{IndexCount, WriteSet};
+use crate::entry::{IndexCount, Split, WriteSet};
 use crate::handle::ReplicaHandle;
 use crate::machine::{Deferred, Fate};
 
@@ -99,6 +99,17 @@ pub enum Applied {
         /// The partition's state then, if a leader's first entry was among them, or one that changes members or version.
         state: Option<Box<PartitionState>>,
     },
+    /// A partition was split: the other half has its data, and this state, in the same tablet. To be opened once the store has synced that.
+    Split {
+        /// The partition that was split.
+        parent: PartitionId,
+        /// Where the data of both lies.
+        tablet: TabletId,
+        /// The entry that did it.
+        index: LogIndex,
+        /// The other half.
+        child: Box<Child>,
+    },
     /// The replica takes no more entries; its tablet may go.
     Closed {
         /// The partition.
@@ -116,6 +127,15 @@ pub enum Applied {
         /// The keyspace.
         keyspace: u8,
     },
+}
+
+/// A partition that was split off another one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Child {
+    /// The partition.
+    pub id: PartitionId,
+    /// The state with which it begins, on all nodes alike.
+    pub state: PartitionState,
 }
 
 /// Whether a round respects the store's back-pressure.
@@ -173,7 +193,8 @@ struct Staged {
     /// as of the end of that task: a later task of the round may have gone further.
     moved: Vec<(Arc<ReplicaHandle>, LogIndex, Option<Box<PartitionState>>)>,
     settled: Vec<(Deferred, Fate)>,
-    closed: Vec<Applied>,
+    /// Splits, and replicas that are closed.
+    others: Vec<Applied>,
 }
 
 impl Applier {
@@ -227,7 +248,7 @@ impl Applier {
             self.stage(task, &mut staged)?;
         }
         self.engine.commit(staged.batch)?;
-        let mut done = Vec::with_capacity(staged.moved.len() + staged.closed.len());
+        let mut done = Vec::with_capacity(staged.moved.len() + staged.others.len());
         for (handle, index, changed) in staged.moved {
             let partition = handle.partition();
             let Some(state) = self.states.get(&(partition, handle.tablet())) else { continue };
@@ -236,7 +257,7 @@ impl Applier {
             let tablet = handle.tablet();
             done.push(Applied::UpTo { partition, tablet, index, state: changed });
         }
-        done.extend(staged.closed);
+        done.extend(staged.others);
         // Answers last: a read after an answer finds what it confirms.
         for (deferred, fate) in staged.settled {
             deferred.settle(fate);
@@ -252,7 +273,7 @@ impl Applier {
             }
             ApplyTask::Close { partition, tablet } => {
                 self.states.remove(&(partition, tablet));
-                staged.closed.push(Applied::Closed { partition, tablet });
+                staged.others.push(Applied::Closed { partition, tablet });
             }
             ApplyTask::Entries { handle, entries } => {
                 self.stage_entries(handle, entries, staged)?
@@ -278,6 +299,7 @@ impl Applier {
                     index: entry.index,
                 });
             }
+            (state.applied, state.applied_term) = (entry.index, entry.term);
             let fate = match entry.writes {
                 None => {
                     // Or a change of members, which may come with it: the leader from there on needs the state.
@@ -286,14 +308,17 @@ impl Applier {
                 }
                 Some(writes) => {
                     // The leader goes on with the state as it is then.
-                    has_other_state |= writes.next_version().is_some();
-                    stage_writes(state, handle.tablet(), writes, &mut staged.batch)
+                    has_other_state |= writes.next_version().is_some() || writes.split().is_some();
+                    let place = (partition, handle.tablet());
+                    let (fate, child) = stage_writes(state, place, writes, &mut staged.batch);
+                    let (parent, tablet, index) = (partition, handle.tablet(), entry.index);
+                    let split = |child| Applied::Split { parent, tablet, index, child };
+                    staged.others.extend(child.map(Box::new).map(split));
+                    fate
                 }
             };
             state.conf_state =
                 entry.members.unwrap_or_else(|| std::mem::take(&mut state.conf_state));
-            state.applied = entry.index;
-            state.applied_term = entry.term;
             staged.settled.extend(entry.deferred.into_iter().map(|deferred| (deferred, fate)));
         }
         if planted!(AppliedTooEarly) {
@@ -316,15 +341,16 @@ fn index_totals(count: &IndexCount) -> Option<IndexTotals> {
     Some(IndexTotals { index, entries: count.entries, bytes: count.bytes })
 }
 
-/// Puts what an entry writes into the batch, and counts it in the state.
+/// Puts what an entry writes into the batch, and counts it in the state, which names the entry as applied. Returns what was split off, too.
 pub(crate) fn stage_writes(
     state: &mut PartitionState,
-    tablet: TabletId,
+    (partition, tablet): (PartitionId, TabletId),
     writes: WriteSet,
     batch: &mut Batch,
-) -> Fate {
-    if writes.epoch() != state.epoch || writes.version() != state.description_version {
-        return Fate::Void;
+) -> (Fate, Option<Child>) {
+    let is_of_epoch = writes.epoch() == state.epoch || planted!(EvaluatesWhileSplitting);
+    if !is_of_epoch || writes.version() != state.description_version {
+        return (Fate::Void, None);
     }
     state.highest = state.highest.max(writes.highest());
     state.items = writes.items;
@@ -332,11 +358,52 @@ pub(crate) fn stage_writes(
     state.local_indexes = writes.local_indexes.iter().filter_map(index_totals).collect();
     state.shard = writes.shard.map(OpenShard::from);
     state.description_version = writes.next_version().unwrap_or(state.description_version);
+    let child = writes.split.and_then(|split| split_off(partition, state, split));
+    if let Some(child) = &child {
+        batch.put(tablet, &keys::state_key(child.id), child.state.encode());
+    }
     for effect in writes.effects {
         match effect.value {
             Some(value) => batch.put(tablet, &effect.key, value),
             None => batch.delete(tablet, &effect.key),
         }
     }
-    Fate::Applied
+    (Fate::Applied, child)
+}
+
+/// Takes the end of its range from a partition. Nothing is moved: the items stay where they are, and belong to the child.
+pub(crate) fn split_off(
+    partition: PartitionId,
+    state: &mut PartitionState,
+    split: Split,
+) -> Option<Child> {
+    let (left, right) = state.range.cut(&split.border)?;
+    state.range = left;
+    if planted!(BorderInBothHalves) {
+        state.range.end = Some([&*split.border, &[0]].concat().into());
+    }
+    let (index, term, at) = (state.applied, state.applied_term, state.highest);
+    state.last_split = Some(LastSplit { index, term, at });
+    // The entry has ended the shard. Each half has one that follows it.
+    let mut shard = state.shard;
+    if let Some(open) = shard.as_mut().filter(|_| planted!(ShardWithoutParent)) {
+        open.shard.parent = None;
+    }
+    // What was evaluated before, and is behind this in the log, applies as nothing.
+    state.epoch = state.epoch.next();
+    let state = PartitionState {
+        epoch: state.epoch,
+        range: right,
+        table: state.table,
+        description_version: state.description_version,
+        highest: state.highest,
+        origin: Some(Origin { parent: partition, at }),
+        next: state.next.replace(split.child()),
+        shard,
+        items: split.items,
+        bytes: split.bytes,
+        local_indexes: split.local_indexes.iter().filter_map(index_totals).collect(),
+        ..PartitionState::founding(state.conf_state.voters.clone())
+    };
+    Some(Child { id: split.child(), state })
 }

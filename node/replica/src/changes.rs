@@ -29,7 +29,9 @@ pub(crate) fn read_shards(engine: &dyn Engine, handle: &ReplicaHandle) -> Result
             .transpose()?;
     }
     shards.extend(state.shard.map(|open| open.shard));
-    Ok(Shards { shards, highest: state.highest, trimmed: relieved(&*view, handle)? })
+    let origin = state.origin.map(|origin| (origin.parent, origin.at));
+    let trimmed = relieved(&*view, handle)?;
+    Ok(Shards { shards, highest: state.highest, trimmed, origin, next: state.next })
 }
 
 /// The last record after `start` and up to `end`, or `start` if there is none.

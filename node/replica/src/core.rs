@@ -21,16 +21,19 @@ mod reconcile;
 mod replicas;
 mod reports;
 mod snapshots;
+mod splits;
 pub(crate) mod start;
+mod tablets;
 mod to_compare;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use stator_catalog::NodeState;
-use stator_model::{DescriptionVersion, Epoch, NodeId, PartitionId, planted};
+use stator_model::{DescriptionVersion, Epoch, NodeId, PartitionId, TabletId, planted};
 
 use crate::apply::{Applied, ApplyTask};
+use crate::clear::Clearing;
 use crate::event::{Event, LogTask, LogTaskId, Now, Output, Settled};
 use crate::group::{Error, Fault, Group, Incoming, NotProposed, Outbox, Refused};
 use crate::machine::{ChangeLimits, Fate, Machine};
@@ -46,6 +49,8 @@ use picture::Picture;
 use placement::Placement;
 use replicas::{AppliedEntries, LocalReplicas};
 use reports::Report;
+use splits::{PendingSplit, Splits};
+use tablets::Tablets;
 
 /// Bytes that are proposed for one log task, but for the last entry: what comes next waits until all of them are synced.
 const PROPOSED: u64 = 1 << 20;
@@ -71,6 +76,8 @@ pub struct Core {
     neighbours: Neighbours,
     placement: Placement,
     clocks: Clocks,
+    tablets: Tablets,
+    splits: Splits,
 }
 
 impl Core {
@@ -86,6 +93,7 @@ impl Core {
             Event::DiskRoom(room) => self.placement.set_disk_room(room),
             Event::Transfer { partition, to } => self.replicas.transfer(partition, to),
             Event::Upkeep(upkeep) => self.replicas.keep_up(upkeep),
+            Event::Split(request) => self.replicas.split(request),
             Event::IndexFilled { partition, index } => {
                 self.report(partition, Report::Filled(index));
             }
@@ -105,6 +113,7 @@ impl Core {
             }
             Event::Applied(applied) => self.applied(applied),
             Event::Durable(durable) => {
+                self.splits.durable(&durable);
                 self.log.release(self.replicas.durable(durable));
                 self.to_compare.add_all();
             }
@@ -121,6 +130,7 @@ impl Core {
         let ticked = self.replicas.ticked();
         let now = if planted!(LeaseByStoppedClock) { Now { running: ticked, ..now } } else { now };
         if self.log.has_room() {
+            self.open_children(now.running)?;
             // In the same flush: perhaps no other event comes that would lead to one.
             let mut to_compare = std::mem::take(&mut self.to_compare);
             if let Some(machine) = self.replicas.catalog_mut() {
@@ -193,6 +203,10 @@ impl Core {
         for (partition, report) in message.rebuild.iter().filter_map(Report::of_rebuild) {
             self.peer_reports(from, partition, report);
         }
+        for it in message.split {
+            let report = Report::Split(Epoch::new(it.epoch));
+            self.peer_reports(from, PartitionId::new(it.partition), report);
+        }
         for it in message.aligned {
             let report = Report::Aligned(Epoch::new(it.epoch));
             self.peer_reports(from, PartitionId::new(it.partition), report);
@@ -213,6 +227,9 @@ impl Core {
             && self.placement.refuses_entries(partition, &self.replicas, &self.neighbours)
         {
             return;
+        }
+        if message.asks_for_vote() && self.is_planned(partition) {
+            return self.splits.keep(partition, (from, at, message));
         }
         if let Err(fault) = self.replicas.receive(partition, (from, at), message) {
             self.output.refuse(Refused { from, partition, fault });
@@ -276,9 +293,25 @@ impl Core {
                     self.changed(partition);
                 }
             }
-            Applied::Closed { partition: _, tablet } => self.output.drop.push(tablet),
+            Applied::Split { parent, tablet, index, child } => {
+                self.splits.push(PendingSplit { parent, tablet, index, child: *child });
+            }
+            Applied::Closed { partition, tablet } => self.closed(partition, tablet),
             Applied::Behind { keyspace } => self.replicas.set_behind(keyspace, true),
             Applied::CaughtUp { keyspace } => self.replicas.set_behind(keyspace, false),
+        }
+    }
+
+    /// A partition has nothing in this tablet any more that it needs.
+    fn closed(&mut self, partition: PartitionId, tablet: TabletId) {
+        let never_opened = self.splits.forget(partition, tablet);
+        // Another replica of it begins with a snapshot, if this node is to have one.
+        never_opened.iter().for_each(|child| self.to_compare.add(*child));
+        if self.tablets.left(tablet, partition) {
+            self.output.drop.push(tablet);
+        } else if !planted!(LeftInSharedTablet) {
+            let left = never_opened.into_iter().chain([partition]);
+            self.output.clear.extend(left.map(|partition| Clearing::new(tablet, partition)));
         }
     }
 
@@ -311,6 +344,7 @@ impl Core {
                 self.picture.replica_changed(*partition);
             }
             if let Some(restored) = progress.restored.take() {
+                self.tablets.used(restored.tablet, *partition);
                 let tablet = replica.begin_anew(restored, &mut self.output.apply);
                 self.log.close(*partition, tablet);
                 self.picture.replica_changed(*partition);
@@ -325,6 +359,7 @@ impl Core {
             if !progress.committed.is_empty() {
                 replica.machine.committed(&mut progress.committed)?;
                 let handle = Arc::clone(replica.group.handle());
+                self.splits.committed(&handle, &progress.committed);
                 let entries = progress.committed.into();
                 self.output.apply.push(ApplyTask::Entries { handle, entries });
             }

@@ -6,14 +6,14 @@
 //! ```text
 //! body of a log record: kind 1 byte │ data
 //!   kind 0  the empty entry with which a leader begins its term
-//!   kind 1  WriteSet: version 1 byte │ protobuf
+//!   kind 1  WriteSet: version 1 byte, 2 if it splits the partition │ protobuf
 //!   kind 2  MemberChange: protobuf, see there
 //! ```
 
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
 use raft::prelude::{Entry, EntryType};
-use stator_model::{DescriptionVersion, Epoch, Shard, Timestamp, UnixMillis, planted};
+use stator_model::{DescriptionVersion, Epoch, PartitionId, Shard, Timestamp, UnixMillis, planted};
 use stator_store::state::OpenShard;
 
 use crate::members::MemberChange;
@@ -27,6 +27,8 @@ const CLOSED_AT: usize = 8;
 pub(crate) const STEP_BYTES: usize = 1 << 20;
 
 const VERSION: u8 = 1;
+/// The version of one that splits its partition: programs that know nothing of splits must not take it for another.
+const SPLIT_VERSION: u8 = 2;
 const KIND_EMPTY: u8 = 0;
 const KIND_WRITES: u8 = 1;
 const KIND_MEMBERS: u8 = 2;
@@ -63,6 +65,41 @@ pub struct WriteSet {
     /// The version of the table's description that the partition runs under afterwards; 0: the same.
     #[prost(uint64, tag = "9")]
     next_version: u64,
+    /// The partition is two afterwards. The effects are records of the two halves, and no items.
+    #[prost(message, optional, tag = "10")]
+    pub(crate) split: Option<Split>,
+}
+
+/// A partition loses the end of its range to another one, its child. What the child holds is not counted for that: both get a share of the
+/// counters, and only their sum is right from then on. A share may fall below zero, and wraps.
+#[derive(Clone, PartialEq, Message)]
+pub struct Split {
+    /// The first location of the child.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub(crate) border: Bytes,
+    #[prost(uint64, tag = "2")]
+    child: u64,
+    /// Items that count as the child's.
+    #[prost(uint64, tag = "3")]
+    pub(crate) items: u64,
+    /// Their bytes, by the service's rule.
+    #[prost(uint64, tag = "4")]
+    pub(crate) bytes: u64,
+    /// What counts as its part of each local index.
+    #[prost(message, repeated, tag = "5")]
+    pub(crate) local_indexes: Vec<IndexCount>,
+}
+
+impl Split {
+    /// Nothing counts as the child's yet.
+    pub(crate) fn new(border: Bytes, child: PartitionId) -> Self {
+        Self { border, child: child.get(), ..Self::default() }
+    }
+
+    /// The child.
+    pub fn child(&self) -> PartitionId {
+        PartitionId::new(self.child)
+    }
 }
 
 /// The shard of a stream to which a partition's changes go. Timestamps are raw.
@@ -213,9 +250,14 @@ impl WriteSet {
         self.next_version = version.get();
     }
 
+    /// How the partition is split by this, if it is.
+    pub fn split(&self) -> Option<&Split> {
+        self.split.as_ref()
+    }
+
     /// Whether the entry would change nothing.
     pub(crate) fn is_void(&self) -> bool {
-        self.effects.is_empty() && self.next_version == 0
+        self.effects.is_empty() && self.next_version == 0 && self.split.is_none()
     }
 
     /// Adds an effect.
@@ -226,7 +268,7 @@ impl WriteSet {
     /// The data of a Raft entry.
     pub fn encode_entry(&self) -> Bytes {
         let mut data = BytesMut::with_capacity(self.encoded_len() + 1);
-        data.put_u8(VERSION);
+        data.put_u8(if self.split.is_some() { SPLIT_VERSION } else { VERSION });
         self.encode(&mut data).expect("BytesMut grows");
         data.freeze()
     }
@@ -238,7 +280,7 @@ impl WriteSet {
     pub fn decode_entry(data: &Bytes) -> Result<Self, EntryError> {
         match data.first() {
             None => Err(EntryError::Missing),
-            Some(&VERSION) => Ok(Self::decode(data.slice(1..))?),
+            Some(&(VERSION | SPLIT_VERSION)) => Ok(Self::decode(data.slice(1..))?),
             Some(&version) => Err(EntryError::Unknown { kind: KIND_WRITES, version }),
         }
     }
@@ -249,7 +291,7 @@ pub(crate) fn is_known(data: &Bytes, changes_members: bool) -> bool {
     if changes_members {
         return MemberChange::decode(data.clone()).is_ok_and(|change| change.is_known());
     }
-    data.first().is_none_or(|version| *version == VERSION)
+    data.first().is_none_or(|version| matches!(*version, VERSION | SPLIT_VERSION))
 }
 
 /// The body of a log record for this Raft entry; one without data is a term's first.
@@ -329,6 +371,19 @@ mod tests {
             32, 8, 72, 4,
         ];
         assert_eq!(set.encode_entry().as_ref(), golden);
+        assert_eq!(WriteSet::decode_entry(&Bytes::copy_from_slice(&golden)).unwrap(), set);
+    }
+
+    #[test]
+    fn bytes_of_an_entry_that_splits_its_partition_never_change() {
+        let mut set = WriteSet::new(Epoch::new(3), DescriptionVersion::new(2));
+        let local_indexes = vec![IndexCount { index: 1, entries: 2, bytes: 3 }];
+        let split = Split::new(Bytes::from_static(b"b"), PartitionId::new(8));
+        set.split = Some(Split { items: 4, bytes: 5, local_indexes, ..split });
+        let golden =
+            [2, 8, 3, 16, 2, 82, 17, 10, 1, b'b', 16, 8, 24, 4, 32, 5, 42, 6, 8, 1, 16, 2, 24, 3];
+        assert_eq!(set.encode_entry().as_ref(), golden);
+        assert!(is_known(&set.encode_entry(), false) && !set.is_void());
         assert_eq!(WriteSet::decode_entry(&Bytes::copy_from_slice(&golden)).unwrap(), set);
     }
 

@@ -15,6 +15,7 @@ use stator_operation::{Current, ItemCommand, Prepared, Written};
 use stator_protocol::ApiError;
 
 use crate::apply::{Applied, ApplyTask};
+use crate::clear::Clearing;
 use crate::core::Ahead;
 use crate::entry::Effect;
 use crate::feed::FeedRequest;
@@ -24,6 +25,7 @@ use crate::machine::{Deferred, Fate};
 use crate::message::{Envelope, PeerMessage};
 use crate::proof::ProofResponder;
 use crate::snapshot::{Address, SnapshotOrder};
+use crate::split::SplitRequest;
 
 /// Gives a write its answer.
 pub type Responder = Box<dyn FnOnce(Answer) + Send>;
@@ -187,6 +189,8 @@ pub enum Event {
     },
     /// Changes of a partition's own records. Does nothing if the partition is not led here.
     Upkeep(Upkeep),
+    /// A partition is to be split as the catalog has planned. Does nothing if the partition is not led here.
+    Split(Box<SplitRequest>),
     /// A global index has applied all items that a partition had when it came. To be sent again until the catalog knows.
     IndexFilled {
         /// The partition, led here.
@@ -330,6 +334,8 @@ pub struct Output {
     pub settled: Vec<Settled>,
     /// Tablets that nothing needs any more.
     pub drop: Vec<TabletId>,
+    /// What partitions have left in tablets that others go on using.
+    pub clear: Vec<Clearing>,
     /// What may go to peers at once. Messages may be lost, and come late, twice and out of order.
     pub send: Vec<Envelope>,
     /// Snapshots that followers need, to be sent one after the other.

@@ -8,12 +8,12 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use stator_model::{Expiry, Location, TableDescription, TabletId, UnixMillis, planted};
+use stator_model::{Expiry, KeyRange, Location, TableDescription, TabletId, UnixMillis, planted};
 use stator_operation::ItemCommand;
 use stator_operation::expire_item::ExpireItem;
 use stator_store::keys::{self, Key};
 use stator_store::state::PartitionState;
-use stator_store::{Engine, Error, Pass, ReadView, StoredItem};
+use stator_store::{Engine, Entries, Error, Pass, ReadView, StoredItem};
 
 use crate::ReplicaHandle;
 use crate::changes::read_state;
@@ -54,7 +54,18 @@ pub fn due(
     let entries = view.scan(handle.tablet(), Bound::Included(&first), Bound::Excluded(&end));
     let command =
         |(expiry, location)| ItemCommand::Expire(ExpireItem::new(table, location, expiry));
-    entries.take(most).map(|entry| Ok(command(parse(&entry?.0)?))).collect()
+    let own = own(entries, handle.range()).take(most);
+    own.map(|entry| entry.map(command)).collect()
+}
+
+/// Those of the entries that are of items in this range: partitions that were one share a tablet, and this order.
+fn own(
+    entries: Entries<'_>,
+    range: KeyRange,
+) -> impl Iterator<Item = Result<(Expiry, Location), Error>> {
+    let parsed = entries.map(|entry| parse(&entry?.0));
+    parsed
+        .filter(move |entry| entry.as_ref().map_or(true, |(_, location)| range.contains(location)))
 }
 
 /// The next step of the pass that has the order of expiry fit the table's description, over so many items or entries at most; `None` if
@@ -101,9 +112,10 @@ fn missing(
     (from, state): (&[u8], &PartitionState),
     (attribute, most): (&str, usize),
 ) -> Result<(Vec<Effect>, Option<Bytes>), Error> {
-    let end = state.range.end.as_deref();
-    let end = end.map_or_else(|| keys::items_end().to_vec(), keys::item_bound);
-    let items = view.scan(tablet, Bound::Included(&keys::item_bound(from)), Bound::Excluded(&end));
+    // A pass that a parent began may not have come to this range yet.
+    let (start, end) = keys::item_bounds(&state.range);
+    let start = start.max(keys::item_bound(from));
+    let items = view.scan(tablet, Bound::Included(&start), Bound::Excluded(&end));
     let (mut effects, mut bytes, mut written) = (Vec::new(), 0, 0);
     for (count, item) in items.enumerate() {
         let (key, value) = item?;
@@ -130,8 +142,8 @@ fn left(
     let (first, end) = (keys::expiry_bound(Expiry(0)), keys::expiry_end());
     let entries = view.scan(tablet, Bound::Included(&first), Bound::Excluded(&end));
     let (mut effects, mut written) = (Vec::new(), 0);
-    for found in entries {
-        let (expiry, location) = parse(&found?.0)?;
+    for found in own(entries, state.range.clone()) {
+        let (expiry, location) = found?;
         if effects.len() == most || written >= STEP_BYTES {
             return Ok((effects, Some(state.range.start.clone())));
         }

@@ -90,7 +90,8 @@ pub fn next(
     let until = state.highest.max(progress.until);
     let (from, end) =
         (keys::change_key(partition, progress.until), keys::change_key(partition, until));
-    let mut feed = Feed { index: index.id, source: partition, until, changes: Vec::new() };
+    let mut feed =
+        Feed { index: index.id, source: partition, until, changes: Vec::new(), range: None };
     let (mut count, mut bytes) = (0, 0);
     let mut waits_since = None;
     for record in view.scan(tablet, Bound::Excluded(&from), Bound::Included(&end)) {
@@ -127,9 +128,10 @@ fn add_items(
     from: &[u8],
     (most, room): (usize, usize),
 ) -> Result<Option<Bytes>, Error> {
-    let end = state.range.end.as_deref();
-    let end = end.map_or_else(|| keys::items_end().to_vec(), keys::item_bound);
-    let items = view.scan(tablet, Bound::Included(&keys::item_bound(from)), Bound::Excluded(&end));
+    // A pass that a parent began may not have come to this range yet.
+    let (start, end) = keys::item_bounds(&state.range);
+    let start = start.max(keys::item_bound(from));
+    let items = view.scan(tablet, Bound::Included(&start), Bound::Excluded(&end));
     let mut bytes = 0;
     for (count, item) in items.enumerate() {
         let (key, value) = item?;
@@ -259,6 +261,33 @@ pub fn note(
     }
     let found = handle.applied();
     Upkeep { partition, version, effects, found, not_before: UnixMillis::default() }
+}
+
+/// Whether a partition has ever begun to feed an index the items that were there before it.
+///
+/// # Errors
+/// If the store fails.
+pub fn has_sent_items(
+    engine: &dyn Engine,
+    handle: &ReplicaHandle,
+    index: TableId,
+) -> Result<bool, Error> {
+    let key = keys::job_key(handle.partition(), index.as_bytes());
+    Ok(engine.get(handle.tablet(), &key)?.is_some())
+}
+
+/// The records with which a child begins to feed an index that lacks some of its items: with all of its own change log, because the parent
+/// may have sent any item, and with its first item.
+pub(crate) fn first_notes(
+    index: &GlobalIndex,
+    child: PartitionId,
+) -> Option<[(Vec<u8>, Bytes); 2]> {
+    let pass = Pass { version: filling(index, child)?.since, next: Some(Bytes::new()) };
+    let (name, cursor) = (index.id.as_bytes(), cursor::encode(Timestamp::ZERO));
+    Some([
+        (keys::cursor_key(child, name), Bytes::copy_from_slice(&cursor)),
+        (keys::job_key(child, name), pass.encode()),
+    ])
 }
 
 /// What a partition had noted about indexes that are deleted.

@@ -321,6 +321,9 @@ impl Group {
         message.set_entries(vec![Entry { data, ..Entry::default() }].into());
         // Not `RawNode::propose`, which takes a `Vec` and would copy the data once more.
         self.raft.raft.step(message).map_err(|_| NotProposed::Dropped)?;
+        if let Some(split) = writes.split() {
+            leadership.split = Some((index, split.border.clone()));
+        }
         leadership.proposals.push(index, bytes, writes);
         Ok(index)
     }
@@ -376,6 +379,13 @@ impl Group {
     pub(crate) fn collect(&mut self, outbox: &mut Outbox<'_>) -> Result<Progress, Error> {
         let mut progress = Progress::default();
         if let Some(leadership) = &mut self.leadership {
+            // IMPORTANT: before a follower can learn of the commit. Raft hands the entry out only when it is synced here too.
+            let committed = self.raft.raft.raft_log.committed;
+            if let Some((_, border)) = leadership.split.take_if(|(at, _)| at.get() <= committed) {
+                self.handle.cut(&border);
+                // Followers would learn it with the next heartbeat, and writes wait for the child.
+                self.raft.raft.bcast_append();
+            }
             if let Some(successor) = leadership.due_transfer() {
                 self.raft.transfer_leader(successor.get());
             }
@@ -476,6 +486,9 @@ impl Group {
                     CommittedEntry { index, term, writes, members: None, deferred: Vec::new() }
                 }
             };
+            if let Some(split) = committed.writes().and_then(WriteSet::split) {
+                self.handle.cut(&split.border);
+            }
             progress.committed.push(committed);
         }
         Ok(())

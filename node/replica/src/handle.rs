@@ -3,14 +3,20 @@
 //! One [`ReplicaHandle`] per replica, shared by the core (which sets what is committed, which node leads, until
 //! when that is certain, and up to when a follower is complete), the applier (which sets what is applied) and
 //! edge threads (which read the store once these values allow it). Readers never queue behind writers: they look at atomics.
+//!
+//! After they have read the store, readers look whether that counts ([`ReplicaHandle::vouches_for`]): the replica may have ended meanwhile,
+//! or its partition may have been split.
 
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Mutex, PoisonError, RwLock};
 use std::time::Duration;
 
+use bytes::Bytes;
 use stator_model::{
-    LogIndex, NodeId, PartitionId, TableDescription, TabletId, Timestamp, UnixMillis, planted,
+    KeyRange, Location, LogIndex, NodeId, PartitionId, TableDescription, TabletId, Timestamp,
+    UnixMillis, planted,
 };
+use stator_operation::read::Place;
 use stator_store::state::{IndexTotals, PartitionState};
 
 use crate::lag::IndexStatus;
@@ -19,6 +25,8 @@ use crate::lag::IndexStatus;
 pub struct ReplicaHandle {
     partition: PartitionId,
     tablet: TabletId,
+    /// What the partition holds, as of what is committed.
+    range: RwLock<KeyRange>,
     /// Whether this replica leads, as far as it knows, and its term's first entry is applied.
     serving: AtomicBool,
     ended: AtomicBool,
@@ -65,10 +73,13 @@ pub enum ReadPoint {
 }
 
 impl ReplicaHandle {
-    pub(crate) fn new(partition: PartitionId, tablet: TabletId, applied: LogIndex) -> Self {
+    /// Of a replica whose tablet holds this state.
+    pub(crate) fn new(partition: PartitionId, tablet: TabletId, state: &PartitionState) -> Self {
+        let applied = state.applied;
         Self {
             partition,
             tablet,
+            range: RwLock::new(state.range.clone()),
             serving: AtomicBool::new(false),
             ended: AtomicBool::new(false),
             asleep: AtomicBool::new(false),
@@ -95,6 +106,42 @@ impl ReplicaHandle {
     /// Where its data lies.
     pub fn tablet(&self) -> TabletId {
         self.tablet
+    }
+
+    /// What the partition holds.
+    pub fn range(&self) -> KeyRange {
+        self.range.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The partition was split there, and holds only what lies before.
+    ///
+    /// IMPORTANT: as soon as that is committed here. Others learn it later, and only then can the other half take a write.
+    pub(crate) fn cut(&self, border: &Bytes) {
+        let mut range = self.range.write().unwrap_or_else(PoisonError::into_inner);
+        if let Some((left, _)) = range.cut(border) {
+            *range = left;
+        }
+    }
+
+    /// Whether what was read at a place until now counts. It does not if the replica has ended meanwhile: then it may have lost its tablet. Nor
+    /// if the place belongs to another partition by now, or always did.
+    pub fn vouches_for(&self, place: &Place) -> bool {
+        self.covers(place) && !self.has_ended()
+    }
+
+    /// Whether all of a place lies in the partition.
+    pub fn covers(&self, place: &Place) -> bool {
+        let is_own = match place {
+            Place::Item(location) => self.contains(location),
+            Place::Range(walk) => self.range().covers(&walk.range),
+            Place::Shards(_) | Place::Changes(_) => true,
+        };
+        is_own || planted!(ReadBeyondRange)
+    }
+
+    /// Whether a location lies in the partition.
+    pub fn contains(&self, location: &Location) -> bool {
+        self.range.read().unwrap_or_else(PoisonError::into_inner).contains(location)
     }
 
     /// The index up to which the store holds this partition.

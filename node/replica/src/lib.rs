@@ -19,6 +19,7 @@
 
 mod apply;
 mod changes;
+mod clear;
 mod core;
 mod entry;
 mod event;
@@ -37,12 +38,14 @@ mod read;
 pub mod rebuild;
 pub mod recover;
 mod snapshot;
+pub mod split;
 mod tail;
 mod trim;
 
 pub use apply::{
-    Applied, Applier, ApplyTask, CommittedEntry, Error as ApplyError, Limits, Pace, Round,
+    Applied, Applier, ApplyTask, Child, CommittedEntry, Error as ApplyError, Limits, Pace, Round,
 };
+pub use clear::Clearing;
 use core::start;
 pub use core::{Ahead, Core};
 pub use entry::{Effect, EntryError, LONGEST_ENTRY, WriteSet};

@@ -65,6 +65,20 @@ pub struct PeerMessage {
     /// To the leader of the catalog: these indexes are to be rebuilt.
     #[prost(message, repeated, tag = "11")]
     pub rebuild: Vec<Rebuild>,
+    /// To the leader of the catalog: what was split off these partitions has a leader.
+    #[prost(message, repeated, tag = "12")]
+    pub split: Vec<SplitDone>,
+}
+
+/// "I lead what was split off this partition in this epoch."
+#[derive(Clone, Copy, PartialEq, Eq, Message)]
+pub struct SplitDone {
+    /// The partition that was split.
+    #[prost(uint64, tag = "1")]
+    pub partition: u64,
+    /// Its epoch.
+    #[prost(uint64, tag = "2")]
+    pub epoch: u64,
 }
 
 /// "This index has all items that my partition had."
@@ -440,6 +454,10 @@ impl PeerBatches {
         self.to(node, size_of::<Rebuild>()).rebuild.push(rebuild);
     }
 
+    pub(crate) fn split(&mut self, node: NodeId, split: SplitDone) {
+        self.to(node, size_of::<SplitDone>()).split.push(split);
+    }
+
     pub(crate) fn aligned(&mut self, node: NodeId, aligned: Aligned) {
         self.to(node, size_of::<Aligned>()).aligned.push(aligned);
     }
@@ -519,6 +537,7 @@ mod tests {
             configured: vec![Configured { partition: 7, version: 3 }],
             filled: vec![Filled { partition: 7, index: Bytes::from_static(b"index") }],
             rebuild: vec![Rebuild { partition: 7, index: Bytes::from_static(b"index") }],
+            split: vec![SplitDone { partition: 7, epoch: 4 }],
         }
     }
 
@@ -542,6 +561,7 @@ mod tests {
             74, 4, 8, 7, 16, 3,
             82, 9, 8, 7, 18, 5, b'i', b'n', b'd', b'e', b'x',
             90, 9, 8, 7, 18, 5, b'i', b'n', b'd', b'e', b'x',
+            98, 4, 8, 7, 16, 4,
         ];
         assert_eq!(sample().encode_bytes().as_ref(), golden);
         assert_eq!(PeerMessage::decode_bytes(&Bytes::from_static(golden)).unwrap(), sample());

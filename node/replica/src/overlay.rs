@@ -59,6 +59,12 @@ impl<T: Clone> Overlay<T> {
         Some(slot.result.clone())
     }
 
+    /// All that was written after this index, in no order.
+    pub(crate) fn all_after(&self, applied: LogIndex) -> impl Iterator<Item = (&Bytes, &T)> {
+        let later = self.items.iter().filter(move |(_, slot)| slot.index > applied);
+        later.map(|(key, slot)| (key, &slot.result))
+    }
+
     /// The index up to which a reader of the store must have seen applied writes, for an item that is
     /// not in here to be current.
     pub(crate) fn floor(&self) -> LogIndex {

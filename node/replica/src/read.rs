@@ -21,8 +21,7 @@ const LOOK: usize = 4096;
 /// be: to begin anew costs more than a few steps and less than all entries of a large collection.
 const PASSED: usize = 16;
 
-/// Looks a part of a read up. What was found counts only if the replica has not ended by then
-/// ([`ReplicaHandle::has_ended`]): one that has may have lost its tablet meanwhile.
+/// Looks a part of a read up. What was found counts only if the replica still [vouches](ReplicaHandle::vouches_for) for it then.
 ///
 /// # Errors
 /// If the store fails, or holds what is not an item.
@@ -82,9 +81,8 @@ fn read_range(engine: &dyn Engine, handle: &ReplicaHandle, walk: &Walk) -> Resul
     let tablet = handle.tablet();
     match walk.source {
         Source::Items => {
-            let end = walk.range.end.as_deref();
-            let end = end.map_or_else(|| keys::items_end().to_vec(), keys::item_bound);
-            let mut entries = scan(&*view, tablet, &keys::item_bound(&walk.range.start), &end);
+            let (start, end) = keys::item_bounds(&walk.range);
+            let mut entries = scan(&*view, tablet, &start, &end);
             let mut room = walk.room;
             let mut rows = Vec::new();
             while !room.is_used_up()

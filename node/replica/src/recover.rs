@@ -37,13 +37,15 @@ use stator_model::{
 use stator_store::state::{ConfState, PartitionState};
 use stator_store::{Batch, Engine, keys};
 
-use crate::apply::stage_writes;
+use crate::apply::{Child, stage_writes};
 use crate::entry::{self, EntryError, WriteSet};
 use crate::group::Error as GroupError;
 use crate::machine::changes_of;
 use crate::members::MemberChange;
 use crate::rebuild;
 use crate::start::{StartError, load_catalog, read_state};
+
+mod splits;
 
 /// How far a group leaps, in index and in term: no group comes that far by itself.
 const LEAP: u64 = 1 << 32;
@@ -107,6 +109,8 @@ struct Kept {
     entries: Vec<Entry>,
     /// Its members after all that is committed.
     members: ConfState,
+    /// What was split off it, and has its items in the tablet but no replica yet.
+    unopened: Vec<Child>,
 }
 
 /// What a stopped node has. See the module.
@@ -142,7 +146,15 @@ impl Kept {
             entries.push(entry);
         }
         let (replica, tablet, term) = (group.replica, group.tablet, group.hard_state.term);
-        Ok(Self { replica, tablet, term: term.max(state.applied_term), state, entries, members })
+        Ok(Self {
+            replica,
+            tablet,
+            term: term.max(state.applied_term),
+            state,
+            entries,
+            members,
+            unopened: Vec::new(),
+        })
     }
 
     fn end(&self) -> End {
@@ -151,6 +163,19 @@ impl Kept {
             term: Term::new(last.term),
             index: LogIndex::new(last.index),
         })
+    }
+
+    /// Its state after all of its entries, whose effects go into the batch, and its children that have no replica.
+    fn replay(
+        &self,
+        partition: PartitionId,
+        batch: &mut Batch,
+    ) -> Result<(PartitionState, Vec<Child>), StartError> {
+        let (mut state, mut children) = (self.state.clone(), self.unopened.clone());
+        for writes in self.writes(partition)? {
+            children.extend(stage_writes(&mut state, (partition, self.tablet), writes, batch).1);
+        }
+        Ok((state, children))
     }
 
     /// What its entries write, in order.
@@ -183,6 +208,7 @@ impl Survivor {
                 kept.insert(group.group, Kept::read(group, state).map_err(StartError::from)?);
             }
         }
+        splits::find_unopened(&mut kept, &recovered.destroyed, &*engine)?;
         let here = kept.get(&PartitionId::CATALOG).ok_or(Error::NoCatalog)?;
         let mut catalog = load_catalog(&*engine, here.tablet)?;
         for writes in here.writes(PartitionId::CATALOG).map_err(StartError::from)? {
@@ -249,7 +275,8 @@ impl Survivor {
         match (left.first(), kept) {
             (Some((node, _)), _) if *node != self.node => Fate::Elsewhere(*node),
             (Some(_), Some(kept)) => Fate::Here(kept.end()),
-            (Some(_) | None, _) => Fate::Nothing,
+            (Some((_, replica)), None) => self.fate_in_parent(partition, *replica, gone),
+            (None, _) => Fate::Nothing,
         }
     }
 
@@ -268,23 +295,25 @@ impl Survivor {
     pub fn go_on_without(mut self, gone: &BTreeSet<NodeId>) -> Result<(), Error> {
         if self.voters_left(gone).is_empty() {
             let lost = self.declare_lost(gone)?;
-            self.begin_behind(PartitionId::CATALOG, &lost)?;
+            self.begin_behind(PartitionId::CATALOG, &lost, &BTreeSet::new())?;
             // IMPORTANT: before anything else. Nodes that are LOST are ignored here, and until that is certain
             // no group may be led beside one that comes back.
             self.engine.persist()?;
         }
         let lost = self.lost();
         let is_here = |it: &PartitionDescription| matches!(self.fate(it, &lost), Fate::Here(_));
-        let here: Vec<_> =
-            self.catalog.partitions().filter(|it| is_here(it)).map(|it| it.id).collect();
-        for partition in here {
-            self.begin_behind(partition, &[])?;
+        // What is being split off has the members of its parent, and goes on with it.
+        let here = self.catalog.partitions().filter(|it| is_here(it));
+        let here: BTreeSet<_> = here.flat_map(|it| it.with_child()).collect();
+        for partition in &here {
+            self.begin_behind(*partition, &[], &here)?;
         }
         Ok(self.engine.persist()?)
     }
 
     /// What the catalog has to say first.
-    fn declare_lost(&mut self, gone: &BTreeSet<NodeId>) -> Result<Vec<Change>, Refusal> {
+    fn declare_lost(&mut self, gone: &BTreeSet<NodeId>) -> Result<Vec<Change>, Error> {
+        self.plan_unknown_splits()?;
         let meta = Meta::clone(self.catalog.meta().ok_or(Refusal::NotFormed)?);
         let next_partition = PartitionId::new(meta.next_partition.get() + SKIPPED_IDS);
         let next_catalog_replica = ReplicaId::new(meta.next_catalog_replica.get() + SKIPPED_IDS);
@@ -313,15 +342,26 @@ impl Survivor {
 
     /// Applies what the log has of a group, and these changes of the catalog, and makes the replica the only member.
     /// What is not applied is little: the store follows the log closely.
-    fn begin_behind(&mut self, partition: PartitionId, changes: &[Change]) -> Result<(), Error> {
+    /// `recovered` are all partitions that go on here.
+    fn begin_behind(
+        &mut self,
+        partition: PartitionId,
+        changes: &[Change],
+        recovered: &BTreeSet<PartitionId>,
+    ) -> Result<(), Error> {
         let described = self.catalog.partition(partition);
         let table = described.and_then(|described| self.catalog.table(&described.table)).cloned();
         let Some(kept) = self.kept.remove(&partition) else { return Ok(()) };
-        let (writes, end) = (kept.writes(partition).map_err(StartError::from)?, kept.end());
-        let Kept { replica, tablet, mut state, term, .. } = kept;
-        let mut batch = Batch::new();
-        for writes in writes {
-            stage_writes(&mut state, tablet, writes, &mut batch);
+        let Kept { replica, tablet, term, .. } = kept;
+        let (end, mut batch) = (kept.end(), Batch::new());
+        let (mut state, mut children) = kept.replay(partition, &mut batch)?;
+        children.extend(self.missed_splits(partition, &mut state));
+        for Child { id, mut state } in children {
+            // The next start opens it, or clears it if it has no origin.
+            state.origin = state.origin.filter(|_| recovered.contains(&id));
+            let end = End { term: state.applied_term, index: state.applied };
+            leap(&mut state, end, replica);
+            batch.put(tablet, &keys::state_key(id), state.encode());
         }
         let level = self.catalog.meta().map_or(FeatureLevel::ONE_NODE, |meta| meta.level);
         for (key, value) in changes.iter().map(|change| change.encode(level)) {
@@ -334,12 +374,17 @@ impl Survivor {
         for (key, value) in table.iter().flat_map(|table| rebuild::records(partition, table)) {
             batch.put(tablet, &key, value);
         }
-        state.applied = LogIndex::new(end.index.get() + LEAP);
-        state.applied_term = Term::new(term.max(end.term).get() + LEAP);
-        state.conf_state = ConfState { voters: vec![replica], ..ConfState::default() };
+        leap(&mut state, End { term: term.max(end.term), ..end }, replica);
         batch.put(tablet, &keys::state_key(partition), state.encode());
         Ok(self.engine.commit(batch)?)
     }
+}
+
+/// A replica goes on as the only member, far behind the end of its log.
+fn leap(state: &mut PartitionState, end: End, replica: ReplicaId) {
+    state.applied = LogIndex::new(end.index.get() + LEAP);
+    state.applied_term = Term::new(end.term.get() + LEAP);
+    state.conf_state = ConfState { voters: vec![replica], ..ConfState::default() };
 }
 
 /// Whether most of the voters are left, so that they can go on by themselves.

@@ -16,14 +16,13 @@
 //! lost, never reordered: one that does not follow the piece before ends its stream, and the leader begins another.
 
 use std::collections::BTreeMap;
-use std::ops::Bound;
 use std::sync::Arc;
 
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
-use stator_model::{NodeId, PartitionId, ReplicaId, StartNumber, TabletId, planted};
+use stator_model::{KeyRange, NodeId, PartitionId, ReplicaId, StartNumber, TabletId, planted};
 use stator_store::state::PartitionState;
-use stator_store::{Batch, Engine, Ingestion, KEYSPACES, keys};
+use stator_store::{Batch, Engine, Ingestion, KEYSPACES, keys, own_entries};
 
 use crate::event::{Event, ReceivedSnapshot};
 use crate::group::Restored;
@@ -94,7 +93,7 @@ impl SnapshotOrder {
         self.handle.partition()
     }
 
-    /// Reads the replica's tablet and hands it out in pieces, each a message for the node. A piece is closed once it weighs
+    /// Reads what the replica's tablet holds of its partition and hands it out in pieces, each a message for the node. A piece is closed once it weighs
     /// `piece_bytes`; one entry may exceed that. `put` waits until there is room for it, and returns whether to go on.
     /// Returns whether all of it was put.
     ///
@@ -115,17 +114,19 @@ impl SnapshotOrder {
         let Some(state) = view.get(tablet, &keys::state_key(self.partition()))? else {
             return Ok(false);
         };
+        let state = PartitionState::decode(&state)?;
+        let range = if planted!(SiblingInSnapshot) { KeyRange::ALL } else { state.range };
         let Address { to, from, term } = self.address;
         let mut piece = Piece {
             group: self.partition().get(),
             to: to.get(),
             from: from.get(),
             term,
-            index: PartitionState::decode(&state)?.applied.get(),
+            index: state.applied.get(),
             ..Piece::default()
         };
         let mut weight = 0;
-        for entry in view.scan(tablet, Bound::Unbounded, Bound::Unbounded) {
+        for entry in own_entries(&*view, tablet, (self.partition(), &range), &[]) {
             let (key, value) = entry?;
             if weight >= piece_bytes {
                 weight = 0;

@@ -17,7 +17,7 @@ use std::process::ExitCode;
 use serde::Serialize;
 use stator_admin::api::{
     Cancel, Command, Id, Lead, Move, Node, NodeState, Partition, Prefer, RaiseLevel, Remove, Reset,
-    SetState,
+    SetState, Split,
 };
 use stator_admin_client::{Client, Error as RequestError};
 use stator_model::PartitionId;
@@ -115,6 +115,11 @@ impl Console {
                 let command = Move { partition: id, epoch, from: from.id, to: to.id };
                 self.client.command(Command::Move(command)).await?;
                 self.done(|| format!("{id} moves from {} to {}", from.name, to.name));
+            }
+            AdminCommand::Split { partition } => {
+                let Partition { id, epoch, .. } = self.partition(*partition).await?;
+                self.client.command(Command::Split(Split { partition: id, epoch })).await?;
+                self.done(|| format!("{id} is being split"));
             }
             AdminCommand::Cancel { partition } => {
                 let Partition { id, epoch, change, .. } = self.partition(*partition).await?;

@@ -260,6 +260,15 @@ impl Environment for Surroundings {
         Pause::default()
     }
 
+    async fn read_apart<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&dyn Engine) -> T + Send + 'static,
+    ) -> Option<T> {
+        let found = read(&self.engine);
+        self.step().await;
+        Some(found)
+    }
+
     fn all<F>(&self, work: Vec<F>) -> impl Future<Output = Vec<F::Output>> + Send
     where
         F: Future + Send,

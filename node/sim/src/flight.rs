@@ -7,7 +7,7 @@ use stator_admin::api::Command;
 use stator_coordinator::items::Sent;
 use stator_coordinator::operators::{self, Order};
 use stator_coordinator::{
-    Environment as _, Question, expiry, held, indexes, items, serve, tables, upkeep,
+    Environment as _, Question, expiry, held, indexes, items, serve, splits, tables, upkeep,
 };
 use stator_model::{Expiry, NodeId, PartitionId, TableId};
 use stator_operation::{ItemWork, Operation, Reply, Request};
@@ -121,6 +121,8 @@ pub struct OwnTask {
 pub enum Purpose {
     /// A partition's changes are fed to an index.
     Feed(PartitionId, TableId),
+    /// A partition is split.
+    Split(PartitionId),
     /// Items that have expired are deleted.
     Expiry,
     /// The records of partitions are kept in order.
@@ -138,6 +140,16 @@ impl OwnTask {
             false
         };
         Self { purpose, task: Task::new(feed) }
+    }
+
+    /// The split of a partition.
+    pub fn split(here: Arc<Surroundings>, parent: Arc<ReplicaHandle>) -> Self {
+        let purpose = Purpose::Split(parent.partition());
+        let split = async move {
+            splits::carry_out(&*here, parent).await;
+            false
+        };
+        Self { purpose, task: Task::new(split) }
     }
 
     /// A look for what has expired.

@@ -20,6 +20,8 @@ pub struct Plan {
     pub formed: bool,
     /// Whether clients delete tables.
     pub deletes: bool,
+    /// An operator asks for a split in one of so many steps, if ever.
+    pub splits: Option<u64>,
     /// How often nodes die before the end.
     pub lives: u64,
     /// Steps of a life at most.
@@ -227,6 +229,7 @@ impl Plan {
             sleep_after: 10_000,
             repair_after: None,
             clock_jumps: random.chance(1, 3),
+            splits: random.chance(1, 2).then(|| random.within(30, 200)),
             steer: None,
         }
         .with_short_entries()
@@ -255,6 +258,7 @@ impl Plan {
             keep: if random.chance(2, 3) { random.below(20_000) } else { KEEP },
             sleep_after: random.within(1, 20) * 100,
             repair_after: random.chance(4, 5).then(|| random.within(500, 3_000)),
+            splits: random.chance(1, 2).then(|| random.within(150, 900)),
             ..Self::drawn(seed)
         }
     }

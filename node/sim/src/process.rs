@@ -14,9 +14,9 @@ use stator_catalog::NewNode;
 use stator_log::{Log, LogId, Options, Record, SegmentPreparer};
 use stator_model::{NodeId, PartitionId, ReplicaId, TabletId};
 use stator_replica::{
-    AppliedIndexes, Applier, ApplyTask, ChangeLimits, Core, Envelope, Event, Forming, LagLimits,
-    Limits, LogTask, Now, Output, Published, ShardLimits, SnapshotInbox, SnapshotOrder, Start,
-    TICK,
+    AppliedIndexes, Applier, ApplyTask, ChangeLimits, Clearing, Core, Envelope, Event, Forming,
+    LagLimits, Limits, LogTask, Now, Output, Published, ShardLimits, SnapshotInbox, SnapshotOrder,
+    Start, TICK,
 };
 use stator_store::{Engine, MemoryEngine};
 
@@ -117,13 +117,15 @@ pub struct Process {
     pub skipped: u64,
     /// How often a keyspace fell behind so far that writes were refused.
     pub fell_behind: u64,
+    /// How many splits were applied.
+    pub splits: u64,
     disk: Disk,
     engine: MemoryEngine,
     /// The core's queue.
     pub events: VecDeque<Event>,
     log_tasks: VecDeque<LogTask>,
     apply_tasks: VecDeque<Vec<ApplyTask>>,
-    sweeps: VecDeque<Vec<TabletId>>,
+    sweeps: VecDeque<(Vec<TabletId>, Vec<Clearing>)>,
     /// What its tasks see, the newest picture above all.
     pub around: Arc<Surroundings>,
     /// That picture.
@@ -268,6 +270,7 @@ impl Process {
             applier: Applier::with_limits(shared, limits),
             skipped: 0,
             fell_behind: 0,
+            splits: 0,
             disk,
             engine,
             events: VecDeque::new(),
@@ -444,6 +447,7 @@ impl Process {
             && output.publish.is_none()
             && output.settled.is_empty()
             && output.drop.is_empty()
+            && output.clear.is_empty()
             && output.send.is_empty();
         Ok((!is_empty).then_some(forgotten))
     }
@@ -484,8 +488,8 @@ impl Process {
             watch.committed(&output.apply);
             self.apply_tasks.push_back(output.apply);
         }
-        if !output.drop.is_empty() {
-            self.sweeps.push_back(output.drop);
+        if !output.drop.is_empty() || !output.clear.is_empty() {
+            self.sweeps.push_back((output.drop, output.clear));
         }
         if let Some(published) = output.publish {
             watch.published(&published)?;

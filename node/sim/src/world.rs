@@ -189,6 +189,9 @@ impl<'a> World<'a> {
             if self.has_peers() {
                 self.trouble();
             }
+            if self.plan.splits.is_some_and(|steps| self.random.chance(1, steps)) {
+                self.split();
+            }
             let turn = self.draw_turn();
             match self.take_turn(turn, true) {
                 Ok(()) => self.stopped_if_hit()?,
@@ -332,6 +335,7 @@ impl<'a> World<'a> {
             self.summary.longest_log = self.summary.longest_log.max(process.kept_bytes());
             self.summary.skipped += process.skipped;
             self.summary.fell_behind += process.fell_behind;
+            self.summary.splits += process.splits;
         }
         for job in jobs {
             self.network.hang_up(job.caller, self.time, &mut self.random);

@@ -26,11 +26,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use bytes::Bytes;
 use fjall::{AbstractTree, Database, Keyspace, PersistMode, Slice};
 use stator_model::TabletId;
 
 use crate::engine::check_tablet;
-use crate::{Batch, Engine, Error, Ingestion, KEYSPACES, Pressure, ReadView, Result, Value, batch};
+use crate::{
+    Batch, Engine, Error, FileSpan, Ingestion, KEYSPACES, Pressure, ReadView, Result, Value, batch,
+};
 
 mod filter;
 mod format;
@@ -236,6 +239,20 @@ impl Engine for FjallEngine {
     fn needed_room(&self) -> u64 {
         // Memtables become tables, which are merged in their turn.
         self.needed.load(Ordering::Relaxed).saturating_add(2 * self.db.write_buffer_size())
+    }
+
+    fn files(&self, tablet: TabletId) -> Vec<FileSpan> {
+        let Ok(keyspace) = self.keyspace(tablet.keyspace) else { return Vec::new() };
+        let prefix = tablet.prefix.to_be_bytes();
+        let inside = |key: &[u8]| key.strip_prefix(&prefix).map(Bytes::copy_from_slice);
+        let version = keyspace.tree.current_version();
+        let files = version.iter_tables().filter_map(|table| {
+            let about = &table.metadata;
+            let (first, last) = (inside(about.key_range.min())?, inside(about.key_range.max())?);
+            let values = about.item_count.saturating_sub(about.tombstone_count);
+            Some(FileSpan { first, last, values, bytes: about.file_size })
+        });
+        files.collect()
     }
 
     fn pressure(&self, keyspace: u8) -> Pressure {

@@ -100,8 +100,26 @@ pub trait Engine: Send + Sync {
         0
     }
 
+    /// The files that hold keys of this tablet and of no other. None without a disk. Reads nothing of them.
+    fn files(&self, _tablet: TabletId) -> Vec<FileSpan> {
+        Vec::new()
+    }
+
     /// How far background work on a keyspace is behind.
     fn pressure(&self, keyspace: u8) -> Pressure;
+}
+
+/// A file of the store: see [`Engine::files`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FileSpan {
+    /// Its first key, without the tablet's prefix.
+    pub first: Bytes,
+    /// Its last key, likewise.
+    pub last: Bytes,
+    /// How many values it holds.
+    pub values: u64,
+    /// Its size.
+    pub bytes: u64,
 }
 
 /// A tablet that is being filled: see [`Engine::ingest`].

@@ -25,7 +25,7 @@
 //! Keys are on disk: kinds and layouts never change, and a reserved kind means nothing else.
 
 use bytes::Bytes;
-use stator_model::{Expiry, Location, PartitionId, Timestamp};
+use stator_model::{Expiry, KeyRange, Location, PartitionId, Timestamp};
 
 use crate::record::{Malformed, Problem, Reader};
 
@@ -163,9 +163,20 @@ pub fn item_key(location: &Location) -> Vec<u8> {
 }
 
 /// The key at which the items from `location` on begin, where `location` may be the bound of a
-/// [`KeyRange`](stator_model::KeyRange): any bytes that order among locations.
+/// [`KeyRange`]: any bytes that order among locations.
 pub fn item_bound(location: &[u8]) -> Vec<u8> {
     behind(KeyKind::Item, location)
+}
+
+/// Where the item with this key lies, if it is the key of an item.
+pub fn item_location(key: &[u8]) -> Option<&[u8]> {
+    key.strip_prefix(&[KeyKind::Item as u8])
+}
+
+/// The keys of the items in a range: from the first to the second, which is outside.
+pub fn item_bounds(range: &KeyRange) -> (Vec<u8>, Vec<u8>) {
+    let end = range.end.as_deref().map_or_else(|| items_end().to_vec(), item_bound);
+    (item_bound(&range.start), end)
 }
 
 /// The key behind every item: the end of a partition without an end.

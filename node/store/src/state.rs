@@ -57,6 +57,26 @@ pub struct OpenShard {
     pub bytes: u64,
 }
 
+/// Where a partition comes from that was split off another one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Origin {
+    /// The partition that was split.
+    pub parent: PartitionId,
+    /// The timestamp of the split. The parent's change log has what was written before.
+    pub at: Timestamp,
+}
+
+/// The entry that split a partition last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LastSplit {
+    /// Its index.
+    pub index: LogIndex,
+    /// Its term.
+    pub term: Term,
+    /// Its timestamp.
+    pub at: Timestamp,
+}
+
 /// What a replica has to know of its partition before it reads the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionState {
@@ -76,8 +96,12 @@ pub struct PartitionState {
     pub description_version: DescriptionVersion,
     /// No write in the partition has a later timestamp.
     pub highest: Timestamp,
-    /// The partition that this one was split from.
-    pub parent: Option<PartitionId>,
+    /// Where it comes from, if it was split off.
+    pub origin: Option<Origin>,
+    /// When it was split last, if it ever was.
+    pub last_split: Option<LastSplit>,
+    /// The partition whose range follows, if a split made their border. So all partitions of a table are found from an old list of them.
+    pub next: Option<PartitionId>,
     /// How many items the partition holds.
     pub items: u64,
     /// Their bytes, by the service's rule.
@@ -113,7 +137,9 @@ impl PartitionState {
             table: None,
             description_version: DescriptionVersion::default(),
             highest: Timestamp::ZERO,
-            parent: None,
+            origin: None,
+            last_split: None,
+            next: None,
             items: 0,
             bytes: 0,
             local_indexes: Vec::new(),
@@ -244,6 +270,39 @@ mod v1 {
         pub(super) local_indexes: Vec<IndexTotals>,
         #[prost(message, optional, tag = "14")]
         pub(super) shard: Option<OpenShard>,
+        /// When it was split off its parent.
+        #[prost(fixed64, tag = "15")]
+        pub(super) split_off: u64,
+        #[prost(message, optional, tag = "16")]
+        pub(super) last_split: Option<LastSplit>,
+        #[prost(uint64, optional, tag = "17")]
+        pub(super) next: Option<u64>,
+    }
+
+    #[derive(Clone, Copy, PartialEq, prost::Message)]
+    pub(super) struct LastSplit {
+        #[prost(uint64, tag = "1")]
+        index: u64,
+        #[prost(uint64, tag = "2")]
+        term: u64,
+        #[prost(fixed64, tag = "3")]
+        at: u64,
+    }
+
+    impl From<super::LastSplit> for LastSplit {
+        fn from(super::LastSplit { index, term, at }: super::LastSplit) -> Self {
+            Self { index: index.get(), term: term.get(), at: at.bits() }
+        }
+    }
+
+    impl From<LastSplit> for super::LastSplit {
+        fn from(LastSplit { index, term, at }: LastSplit) -> Self {
+            Self {
+                index: LogIndex::new(index),
+                term: Term::new(term),
+                at: Timestamp::from_bits(at),
+            }
+        }
     }
 
     impl From<&super::IndexTotals> for IndexTotals {
@@ -309,7 +368,10 @@ mod v1 {
                 table: state.table.map(|table| Bytes::copy_from_slice(table.as_bytes())),
                 description_version: state.description_version.get(),
                 highest: state.highest.bits(),
-                parent: state.parent.map(PartitionId::get),
+                parent: state.origin.map(|origin| origin.parent.get()),
+                split_off: state.origin.map_or(0, |origin| origin.at.bits()),
+                last_split: state.last_split.map(LastSplit::from),
+                next: state.next.map(PartitionId::get),
                 items: state.items,
                 bytes: state.bytes,
                 local_indexes: state.local_indexes.iter().map(IndexTotals::from).collect(),
@@ -333,7 +395,12 @@ mod v1 {
                 table: table.map_err(|_| BadField)?.map(TableId::from_bytes),
                 description_version: DescriptionVersion::new(state.description_version),
                 highest: Timestamp::from_bits(state.highest),
-                parent: state.parent.map(PartitionId::new),
+                origin: state.parent.map(|parent| super::Origin {
+                    parent: PartitionId::new(parent),
+                    at: Timestamp::from_bits(state.split_off),
+                }),
+                last_split: state.last_split.map(super::LastSplit::from),
+                next: state.next.map(PartitionId::new),
                 items: state.items,
                 bytes: state.bytes,
                 local_indexes: indexes.collect::<Result<_, BadField>>()?,

@@ -133,7 +133,11 @@ pub(super) const fn describe(command: Command) -> &'static str {
         }
         Command::SetState(_) => "is drained: its replicas move to other nodes",
         Command::Remove(_) => "has left, and is forgotten",
-        Command::Move(_) | Command::Cancel(_) | Command::Lead(_) | Command::Prefer(_) => "changes",
+        Command::Move(_)
+        | Command::Cancel(_)
+        | Command::Lead(_)
+        | Command::Prefer(_)
+        | Command::Split(_) => "changes",
         Command::RaiseLevel(_) => "writes from now on what nodes of an older version cannot read",
     }
 }

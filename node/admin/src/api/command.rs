@@ -21,6 +21,8 @@ pub enum Command {
     Lead(Lead),
     /// Prefer another replica of a partition as its leader. It will lead before long, whenever it can.
     Prefer(Prefer),
+    /// Split a partition in two, each with half of its bytes. They share its nodes at first, and are moved like any others.
+    Split(Split),
     /// Let nodes write what is newer. There is no way back.
     RaiseLevel(RaiseLevel),
 }
@@ -91,6 +93,16 @@ pub struct Prefer {
     pub epoch: u64,
     /// The node whose replica is to lead.
     pub node: Id<NodeId>,
+}
+
+/// See [`Command::Split`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Split {
+    /// The partition.
+    pub partition: Id<PartitionId>,
+    /// Its epoch.
+    pub epoch: u64,
 }
 
 /// See [`Command::RaiseLevel`].

@@ -5,7 +5,8 @@ use serde::de::DeserializeOwned;
 use stator_admin::api::{
     Addresses, Cancel, CatalogRole, Command, Counts, DeclareTable, Failure, Fate, Id, Index, Lead,
     Move, Node, NodeState, Nodes, Owner, Partition, Partitions, Prefer, RaiseLevel, Reason,
-    Refused, ReleaseTable, Remove, ReplicaChange, SetState, Status, Table, TableStatus, Tables,
+    Refused, ReleaseTable, Remove, ReplicaChange, SetState, Split, Status, Table, TableStatus,
+    Tables,
 };
 use stator_model::{NodeId, PartitionId};
 
@@ -63,11 +64,12 @@ fn answers_are_this_json() {
         epoch: 8,
         replicas: vec![node(1), node(2)],
         change: Some(ReplicaChange { add: Some(node(3)), remove: None }),
+        split: Some(partition(9)),
         leader: Some(node(2)),
     };
     is(
         &Partitions { partitions: vec![described], more: false },
-        r#"{"partitions":[{"id":"p7","table":"tab","start":"","end":"80","epoch":8,"replicas":["n1","n2"],"change":{"add":"n3","remove":null},"leader":"n2"}],"more":false}"#,
+        r#"{"partitions":[{"id":"p7","table":"tab","start":"","end":"80","epoch":8,"replicas":["n1","n2"],"change":{"add":"n3","remove":null},"split":"p9","leader":"n2"}],"more":false}"#,
     );
 }
 
@@ -96,6 +98,10 @@ fn commands_are_this_json() {
     is(
         &Command::Prefer(Prefer { partition: three, epoch: 5, node: two }),
         r#"{"prefer":{"partition":"p3","epoch":5,"node":"n2"}}"#,
+    );
+    is(
+        &Command::Split(Split { partition: three, epoch: 5 }),
+        r#"{"split":{"partition":"p3","epoch":5}}"#,
     );
     is(&Command::RaiseLevel(RaiseLevel { from: 2, to: 3 }), r#"{"raiseLevel":{"from":2,"to":3}}"#);
 }

@@ -469,6 +469,8 @@ fn partition(id: u64, table: u8, start: &'static [u8], end: Option<&'static [u8]
         ready: true,
         version: DescriptionVersion::FIRST,
         change: None,
+        split: None,
+        waits_for_parent: false,
         next_replica: ReplicaId::new(2),
     }))
 }

@@ -62,7 +62,7 @@ impl Catalog {
             partition.ready && table.is_some_and(|table| table.status != TableStatus::Deleting)
         });
         let (changing, still): (Vec<_>, Vec<_>) =
-            serving.partition(|partition| partition.change.is_some());
+            serving.partition(|partition| partition.is_changing());
         due.extend(changing.iter().filter_map(|partition| planner.rescue(partition)));
         let flawed = still.iter().filter_map(|partition| {
             planner.flaw(partition).map(|flaw| (flaw, partition.id, partition))

@@ -55,7 +55,7 @@ impl Catalog {
             return Err(ReplicaRefusal::Nothing { partition: id });
         }
         let is_hopeless = |change: ReplicaChange| change.add.is_some_and(|it| self.is_lost(it.0));
-        if !partition.change.is_none_or(is_hopeless) {
+        if !partition.change.is_none_or(is_hopeless) || partition.split.is_some() {
             return Err(ReplicaRefusal::UnderWay { partition: id });
         }
         let removed = |node| {

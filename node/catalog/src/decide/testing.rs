@@ -15,7 +15,7 @@ use crate::{
     NewNode, NewTable, NodeCommand, NodeState, PartitionDescription, Refusal, ReplicaCommand,
 };
 
-const NOW: UnixMillis = UnixMillis(1_700_000_000_000);
+pub(super) const NOW: UnixMillis = UnixMillis(1_700_000_000_000);
 
 type Members = BTreeSet<(NodeId, ReplicaId)>;
 

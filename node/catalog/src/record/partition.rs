@@ -7,7 +7,7 @@ use stator_model::{DescriptionVersion, Epoch, KeyRange, NodeId, PartitionId, Rep
 
 use super::{array, open, parse, seal};
 use crate::partition::following;
-use crate::{Error, PartitionDescription, RecordKind, ReplicaChange};
+use crate::{Error, PartitionDescription, PlannedSplit, RecordKind, ReplicaChange};
 
 const KIND: RecordKind = RecordKind::Partition;
 
@@ -89,7 +89,39 @@ mod v3 {
     }
 }
 
+/// A partition that is being split, or that waits for its parent.
+mod v4 {
+    use bytes::Bytes;
+
+    pub(super) const VERSION: u8 = 4;
+
+    #[derive(Clone, PartialEq, prost::Message)]
+    pub(super) struct Partition {
+        /// The record of the partition without the plan, of an earlier version.
+        #[prost(bytes = "bytes", tag = "1")]
+        pub(super) partition: Bytes,
+        #[prost(bytes = "bytes", tag = "2")]
+        pub(super) border: Bytes,
+        /// 0: no split is planned.
+        #[prost(uint64, tag = "3")]
+        pub(super) child: u64,
+        #[prost(bool, tag = "4")]
+        pub(super) waits_for_parent: bool,
+    }
+}
+
 pub(crate) fn encode(partition: &PartitionDescription) -> Bytes {
+    let whole = encode_whole(partition);
+    let waits_for_parent = partition.waits_for_parent;
+    let (border, child) = match &partition.split {
+        Some(PlannedSplit { border, child }) => (border.clone(), child.get()),
+        None if waits_for_parent => (Bytes::new(), 0),
+        None => return whole,
+    };
+    seal(v4::VERSION, &v4::Partition { partition: whole, border, child, waits_for_parent })
+}
+
+fn encode_whole(partition: &PartitionDescription) -> Bytes {
     let first = encode_first(partition);
     if partition.version == DescriptionVersion::FIRST {
         return first;
@@ -131,6 +163,21 @@ const fn replica(message: v1::Replica) -> (NodeId, ReplicaId) {
 }
 
 pub(crate) fn decode(id: PartitionId, value: &[u8]) -> Result<PartitionDescription, Error> {
+    let (v4::VERSION, message) = open(KIND, value)? else { return decode_whole(id, value) };
+    let v4::Partition { partition, border, child, waits_for_parent } = parse(KIND, message)?;
+    let whole = PartitionDescription { waits_for_parent, ..decode_whole(id, &partition)? };
+    if waits_for_parent && child == 0 {
+        return Ok(whole);
+    }
+    let is_possible = child > id.get() && whole.change.is_none();
+    if !is_possible || whole.range.cut(&border).is_none() {
+        return Err(Error::Field { record: KIND, field: "split" });
+    }
+    let child = PartitionId::new(child);
+    Ok(PartitionDescription { split: Some(PlannedSplit { border, child }), ..whole })
+}
+
+fn decode_whole(id: PartitionId, value: &[u8]) -> Result<PartitionDescription, Error> {
     let (v3::VERSION, message) = open(KIND, value)? else { return decode_first(id, value) };
     let message: v3::Partition = parse(KIND, message)?;
     let version = DescriptionVersion::new(message.version);
@@ -171,6 +218,8 @@ fn from_v1(id: PartitionId, message: v1::Partition) -> Result<PartitionDescripti
         ready,
         version: DescriptionVersion::FIRST,
         change: None,
+        split: None,
+        waits_for_parent: false,
     })
 }
 
@@ -213,7 +262,7 @@ mod tests {
     };
 
     use super::{decode, encode};
-    use crate::{Error, PartitionDescription, RecordKind, ReplicaChange};
+    use crate::{Error, PartitionDescription, PlannedSplit, RecordKind, ReplicaChange};
 
     const ID: PartitionId = PartitionId::new(9);
 
@@ -233,6 +282,8 @@ mod tests {
             ready: true,
             version: DescriptionVersion::FIRST,
             change: None,
+            split: None,
+            waits_for_parent: false,
             next_replica: ReplicaId::new(3),
         }
     }
@@ -265,6 +316,33 @@ mod tests {
         let first = [b"\x03\x0a\x2b".as_slice(), &encode(&partition()), b"\x10\x01"].concat();
         let (record, field) = (RecordKind::Partition, "description version");
         assert_eq!(decode(ID, &first), Err(Error::Field { record, field }));
+    }
+
+    #[test]
+    fn the_bytes_of_a_partition_that_is_being_split_are_golden() {
+        let split = |border: &'static [u8], child| {
+            let border = Bytes::from_static(border);
+            Some(PlannedSplit { border, child: PartitionId::new(child) })
+        };
+        let splitting = PartitionDescription { split: split(&[0x60], 12), ..partition() };
+        let golden = [b"\x04\x0a\x2b".as_slice(), &encode(&partition()), b"\x12\x01\x60\x18\x0c"];
+        assert_eq!(encode(&splitting), golden.concat());
+        assert_eq!(decode(ID, &golden.concat()), Ok(splitting));
+        for split in [split(&[0x80], 12), split(&[0x40, 0], 12), split(&[0x60], 9)] {
+            let refused = Err(Error::Field { record: RecordKind::Partition, field: "split" });
+            assert_eq!(
+                decode(ID, &encode(&PartitionDescription { split, ..partition() })),
+                refused
+            );
+        }
+    }
+
+    #[test]
+    fn the_bytes_of_a_partition_that_waits_for_its_parent_are_golden() {
+        let waiting = PartitionDescription { waits_for_parent: true, ..partition() };
+        let golden = [b"\x04\x0a\x2b".as_slice(), &encode(&partition()), b"\x20\x01"].concat();
+        assert_eq!(encode(&waiting), golden);
+        assert_eq!(decode(ID, &golden), Ok(waiting));
     }
 
     const PLAIN: &[u8] = b"\x0a\x2a\x0a\x100123456789abcdef\x12\x02\x40\x00\x1a\x01\x80\x20\x01\

@@ -1,17 +1,25 @@
 //! Commands of operators as the catalog has them, and its refusals as operators read them.
 
-use stator_admin::api::{Command, Failure, Lead, NodeState, Reason};
+use stator_admin::api::{Command, Failure, Lead, NodeState, Reason, Split};
 use stator_catalog::{
     Catalog, Command as CatalogCommand, FeatureLevel, Generation, IndexRefusal, NodeCommand,
-    NodeRefusal, NodeState as CatalogState, Refusal, ReplicaCommand, ReplicaRefusal,
+    NodeRefusal, NodeState as CatalogState, Refusal, ReplicaCommand, ReplicaRefusal, SplitRefusal,
 };
 use stator_model::{Epoch, TableOwner};
+
+/// A command that the leader of a partition carries out.
+pub(super) enum PartitionCommand {
+    /// The catalog does not know leaders.
+    Lead(Lead),
+    /// The border follows from the items.
+    Split(Split),
+}
 
 /// The command for the catalog.
 ///
 /// # Errors
-/// If it is about a leader, which the catalog does not know.
-pub(super) fn to_catalog(command: Command) -> Result<CatalogCommand, Lead> {
+/// If it is for a partition.
+pub(super) fn to_catalog(command: Command) -> Result<CatalogCommand, PartitionCommand> {
     Ok(match command {
         Command::SetState(it) => CatalogCommand::Node(NodeCommand::SetState {
             node: it.node.0,
@@ -41,7 +49,8 @@ pub(super) fn to_catalog(command: Command) -> Result<CatalogCommand, Lead> {
             from: FeatureLevel::new(it.from),
             to: FeatureLevel::new(it.to),
         }),
-        Command::Lead(lead) => return Err(lead),
+        Command::Split(split) => return Err(PartitionCommand::Split(split)),
+        Command::Lead(lead) => return Err(PartitionCommand::Lead(lead)),
     })
 }
 
@@ -73,6 +82,10 @@ pub(super) fn is_so(catalog: &Catalog, command: Command) -> bool {
             partition.replicas.first().is_some_and(|(node, _)| *node == it.node.0)
         }),
         Command::RaiseLevel(it) => catalog.meta().is_some_and(|meta| meta.level.get() == it.to),
+        // The epoch says which of several: it is higher once the split is done.
+        Command::Split(it) => catalog.partition(it.partition.0).is_some_and(|partition| {
+            partition.split.is_some() && partition.epoch.get() == it.epoch
+        }),
         Command::Lead(_) => false,
     }
 }
@@ -88,6 +101,7 @@ pub(super) fn refused(refusal: &Refusal) -> Failure {
     let (reason, advice) = match refusal {
         Refusal::Node(refusal) => of_node(refusal),
         Refusal::Replicas(refusal) => of_replicas(refusal),
+        Refusal::Split(refusal) => of_split(refusal),
         Refusal::PartitionNotFound { .. } => (Reason::NotFound, ""),
         Refusal::NotFormed => (Reason::Unavailable, ": wait for the nodes that are to form it"),
         Refusal::TableInUse { .. }
@@ -154,6 +168,14 @@ const fn of_node(refusal: &NodeRefusal) -> (Reason, &'static str) {
         | NodeRefusal::NotHigher { .. }
         | NodeRefusal::LevelTooLow { .. }
         | NodeRefusal::ReplicaIdsSpent => (Reason::Conflict, ""),
+    }
+}
+
+const fn of_split(refusal: &SplitRefusal) -> (Reason, &'static str) {
+    match refusal {
+        SplitRefusal::Stale { .. } => (Reason::StaleEpoch, LOOK_AGAIN),
+        SplitRefusal::UnderWay { .. } => (Reason::UnderWay, ""),
+        SplitRefusal::NoneUnderWay { .. } | SplitRefusal::Border { .. } => (Reason::Conflict, ""),
     }
 }
 

@@ -4,7 +4,7 @@ use std::fmt;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use stator_admin::api::{Command, DeclareTable, NewAccessKey, ReleaseTable};
+use stator_admin::api::{Command, DeclareTable, NewAccessKey, ReleaseTable, Split};
 
 /// See the module.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -18,6 +18,10 @@ pub enum Order {
     PutAccessKey(String, NewAccessKey),
     /// The access key of this id is to be accepted no more.
     DeleteAccessKey(String),
+    /// Of a node: a partition is to be split at this border.
+    SplitAt(Split, Vec<u8>),
+    /// Of a node: the partition with this id need not wait for its parent any more.
+    ReleaseChild(u64),
     /// In the words of the API, which are all that older nodes know.
     #[serde(untagged)]
     Command(Command),
@@ -33,6 +37,8 @@ impl fmt::Display for Order {
             Self::ReleaseTable(name, release) => write!(f, "table {name:?}: {release:?}"),
             Self::PutAccessKey(id, _) => write!(f, "access key {id:?} is to be accepted"),
             Self::DeleteAccessKey(id) => write!(f, "access key {id:?} is to be accepted no more"),
+            Self::SplitAt(split, _) => write!(f, "{split:?}"),
+            Self::ReleaseChild(child) => write!(f, "partition {child} may feed global indexes"),
             Self::Command(command) => write!(f, "{command:?}"),
         }
     }

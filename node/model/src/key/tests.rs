@@ -264,3 +264,26 @@ fn bytes_that_no_key_has_are_no_key() {
     let (value, rest) = KeyType::B.decode_ordered(&[0, 0xff, 7, 0, 1, 9]).unwrap();
     assert_eq!((value, rest), (b(&[0, 7]), &[9][..]));
 }
+
+#[test]
+fn a_range_is_halved_by_hash_until_no_hash_lies_inside() {
+    let hash = |hash: u64| Bytes::copy_from_slice(&hash.to_be_bytes());
+    assert_eq!(KeyRange::ALL.middle(), Some(hash(1 << 63)));
+    assert_eq!(KeyRange::of_segment(1, 2).middle(), Some(hash(3 << 62)));
+    let narrow = |first, end| KeyRange { start: hash(first), end: Some(hash(end)) };
+    assert_eq!(narrow(4, 7).middle(), Some(hash(5)));
+    assert_eq!(narrow(4, 5).middle(), None);
+    let (left, right) = KeyRange::of_segment(0, 2).cut(&hash(5)).unwrap();
+    assert_eq!((left.end, right.start), (Some(hash(5)), hash(5)));
+    assert_eq!(right.end, Some(hash(1 << 63)));
+    assert_eq!(narrow(4, 7).cut(&hash(4)), None, "nothing would be left of it");
+    assert_eq!(narrow(4, 7).cut(&hash(7)), None);
+}
+
+#[test]
+fn a_range_covers_what_lies_within_its_ends() {
+    let half = KeyRange::of_segment(0, 2);
+    assert!(KeyRange::ALL.covers(&half) && half.covers(&half));
+    assert!(half.covers(&KeyRange::of_segment(1, 4)));
+    assert!(!half.covers(&KeyRange::ALL) && !half.covers(&KeyRange::of_segment(2, 4)));
+}

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::de::MapAccess;
 use stator_catalog::Catalog;
-use stator_model::{PartitionId, Shard, Stream, TableDescription, TableStatus, UnixMillis};
+use stator_model::{PartitionId, Stream, TableDescription, TableStatus, UnixMillis};
 use stator_protocol::{ApiError, JsonKind, JsonWriter, Scope, Shape, parse, read_members};
 
 use super::names::{ShardId, StreamReference, sequence};
@@ -138,9 +138,9 @@ pub struct DescribeStream {
     input: Input,
     table: Arc<TableDescription>,
     stream: Stream,
-    /// Those that have not been asked.
+    /// Those that have not been asked, in the order of their ranges.
     partitions: VecDeque<PartitionId>,
-    shards: Vec<(ShardId, Shard)>,
+    shards: Vec<(ShardId, Described)>,
 }
 
 impl DescribeStream {
@@ -151,25 +151,33 @@ impl DescribeStream {
 
     pub(crate) fn found(&mut self, partition: PartitionId, found: Shards) {
         self.partitions.retain(|waiting| *waiting != partition);
-        let mine = found.shards.into_iter().filter(|shard| shard.stream == self.stream.enabled);
-        self.shards.extend(mine.map(|shard| (ShardId::new(shard.started, partition), shard)));
+        // IMPORTANT: a consumer that sees a shard end must see all shards that follow it, also if the catalog here lacks a split.
+        if let Some(next) = found.next.filter(|next| !self.partitions.contains(next)) {
+            self.partitions.push_front(next);
+        }
+        for shard in found.shards.iter().filter(|shard| shard.stream == self.stream.enabled) {
+            let id = ShardId::new(shard.started, partition);
+            let origin = found.origin.filter(|(_, at)| *at == shard.started);
+            let of_parent = origin.map_or(partition, |(parent, _)| parent);
+            let described = Described {
+                id: id.to_string(),
+                parent: shard.parent.map(|parent| ShardId::new(parent, of_parent).to_string()),
+                first: sequence(shard.started),
+                last: shard.ended.map(sequence),
+            };
+            self.shards.push((id, described));
+        }
     }
 
     /// A page of the shards, in the order of their ids.
     pub(crate) fn reply(mut self) -> Output {
         let input = &self.input;
         self.shards.sort_by_key(|(id, _)| *id);
-        let described = |(id, shard): &(ShardId, Shard)| Described {
-            id: id.to_string(),
-            parent: shard.parent.map(|parent| ShardId::new(parent, id.partition).to_string()),
-            first: sequence(shard.started),
-            last: shard.ended.map(sequence),
-        };
         let is_wanted = |shard: &Described| {
             input.start.as_ref().is_none_or(|start| shard.id > *start)
                 && (input.parent.is_none() || shard.parent == input.parent)
         };
-        let mut rest = self.shards.iter().map(described).filter(is_wanted);
+        let mut rest = self.shards.into_iter().map(|(_, shard)| shard).filter(is_wanted);
         let shards: Vec<Described> = rest.by_ref().take(input.limit).collect();
         let has_more = rest.next().is_some();
         drop(rest);

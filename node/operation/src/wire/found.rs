@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use prost::Message;
 use stator_model::binary::BinaryItem;
-use stator_model::{KeyRange, NodeId, Shard, SharedItem, Timestamp, UnixMillis};
+use stator_model::{KeyRange, NodeId, PartitionId, Shard, SharedItem, Timestamp, UnixMillis};
 use stator_protocol::ApiError;
 
 use super::part::{RangeMessage, range, range_message};
@@ -60,6 +60,13 @@ struct ShardsMessage {
     /// 0: none.
     #[prost(fixed64, tag = "3")]
     trimmed: u64,
+    #[prost(uint64, optional, tag = "4")]
+    parent: Option<u64>,
+    /// When the partition was split off its parent.
+    #[prost(fixed64, tag = "5")]
+    split_off: u64,
+    #[prost(uint64, optional, tag = "6")]
+    next: Option<u64>,
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]
@@ -196,7 +203,14 @@ fn shards_message(shards: &Shards) -> ShardsMessage {
         ended: shard.ended.map(Timestamp::bits),
     };
     let (highest, trimmed) = (shards.highest.bits(), shards.trimmed.bits());
-    ShardsMessage { shards: shards.shards.iter().map(message).collect(), highest, trimmed }
+    ShardsMessage {
+        shards: shards.shards.iter().map(message).collect(),
+        highest,
+        trimmed,
+        parent: shards.origin.map(|(parent, _)| parent.get()),
+        split_off: shards.origin.map_or(0, |(_, at)| at.bits()),
+        next: shards.next.map(PartitionId::get),
+    }
 }
 
 fn shards(message: ShardsMessage) -> Shards {
@@ -208,7 +222,16 @@ fn shards(message: ShardsMessage) -> Shards {
     };
     let (highest, trimmed) =
         (Timestamp::from_bits(message.highest), Timestamp::from_bits(message.trimmed));
-    Shards { shards: message.shards.into_iter().map(shard).collect(), highest, trimmed }
+    let origin =
+        message.parent.map(|id| (PartitionId::new(id), Timestamp::from_bits(message.split_off)));
+    let next = message.next.map(PartitionId::new);
+    Shards {
+        shards: message.shards.into_iter().map(shard).collect(),
+        highest,
+        trimmed,
+        origin,
+        next,
+    }
 }
 
 fn changes_message(changes: Option<&Changes>) -> ChangesMessage {

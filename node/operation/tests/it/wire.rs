@@ -458,7 +458,13 @@ fn what_was_found_fits_the_part() {
     assert_eq!(decode(found(&[6]), &shards), Err(Error::Field("answer")));
     let ended = Some(Timestamp::from_bits(9));
     let whole = Shard { stream: UnixMillis(1), started: shard, parent: None, ended };
-    let whole = Shards { shards: vec![whole], highest: after, trimmed: after };
+    let whole = Shards {
+        shards: vec![whole],
+        highest: after,
+        trimmed: after,
+        origin: Some((PartitionId::new(3), after)),
+        next: Some(PartitionId::new(9)),
+    };
     let sent = ReadAnswer::Found(PartContent::Shards(whole.clone())).encode();
     match ReadAnswer::decode(sent, &shards) {
         Ok(ReadAnswer::Found(PartContent::Shards(found))) => assert_eq!(found, whole),

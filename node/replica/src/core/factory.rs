@@ -38,7 +38,29 @@ impl ReplicaFactory {
         state: &PartitionState,
         now: Duration,
     ) -> (GroupStart, Record) {
-        let (tablet, encoded) = (self.mint_tablet(), Bytes::from(state.encode()));
+        let tablet = self.mint_tablet();
+        self.begin(((partition, replica), tablet), state, Past::New, now)
+    }
+
+    /// A replica of what was split off another partition, whose tablet it shares, and its record for the log.
+    pub(super) fn split_off(
+        &self,
+        place: ((PartitionId, ReplicaId), TabletId),
+        state: &PartitionState,
+        stands_first: bool,
+        now: Duration,
+    ) -> (GroupStart, Record) {
+        self.begin(place, state, Past::SplitOff { stands_first }, now)
+    }
+
+    fn begin(
+        &self,
+        ((partition, replica), tablet): ((PartitionId, ReplicaId), TabletId),
+        state: &PartitionState,
+        past: Past,
+        now: Duration,
+    ) -> (GroupStart, Record) {
+        let encoded = Bytes::from(state.encode());
         let (index, term) = (state.applied, state.applied_term);
         let installed = Installed { tablet, index, term, state: encoded };
         let record = installed.record(partition, replica);
@@ -50,7 +72,7 @@ impl ReplicaFactory {
             applied: (index, term),
             durable: index,
             entries: Vec::new(),
-            past: Past::New,
+            past,
             now,
             settings: self.settings,
         };

@@ -80,6 +80,11 @@ impl LogTasks {
         self.destroyed.contains(&(partition, replica))
     }
 
+    /// Whether this node had a replica of a partition, and has it no more.
+    pub(super) fn had(&self, partition: PartitionId) -> bool {
+        self.destroyed.iter().any(|(id, _)| *id == partition)
+    }
+
     /// A record in the next task shows that a replica does not have this tablet any more.
     pub(super) fn close(&mut self, partition: PartitionId, tablet: TabletId) {
         self.closing.push(Closing { task: self.next(), partition, tablet });

@@ -17,6 +17,8 @@ const PLACE_EVERY: Duration = Duration::from_secs(1);
 /// How long a replica leads before it gives way to the one that would best lead: longer than a node takes to hand
 /// over what it leads and end, so that it is not given that back meanwhile.
 const TENURE: Duration = Duration::from_secs(30);
+/// The same for the first leader of a group. That of a child is beside the leader of its parent, which may have been split for its load.
+const FIRST_TENURE: Duration = Duration::from_secs(2);
 /// How long it leads on a disk that is full before it looks for another. A transfer that came to nothing counts.
 const TENURE_ON_FULL_DISK: Duration = Duration::from_secs(2);
 /// One partition after the other: repair must not take the disks and the network from clients.
@@ -133,7 +135,8 @@ fn to_best_leader(
         let (node, replica) = *partition.replicas.first()?;
         let is_open = catalog.node(node).is_some_and(|it| it.is_open());
         let is_able = is_open && neighbours.has_room(node);
-        let gives_way = is_able && group.may_give_way(replica, TENURE, now);
+        let tenure = if group.is_first_leader() { FIRST_TENURE } else { TENURE };
+        let gives_way = is_able && group.may_give_way(replica, tenure, now);
         gives_way.then_some((id, node))
     };
     if replicas.groups().any(|(_, group)| group.is_handing_over()) {

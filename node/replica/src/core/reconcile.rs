@@ -20,8 +20,8 @@ use crate::group::{Error, Group, GroupStart, Members};
 use crate::handle::ReplicaHandle;
 use crate::machine::{Configuration, Machine};
 
-/// The epoch of a partition whose replicas never changed.
-const FIRST_EPOCH: Epoch = Epoch::new(1);
+/// The epoch of a partition whose replicas and range never changed.
+pub(super) const FIRST_EPOCH: Epoch = Epoch::new(1);
 
 /// What this node has to do, according to the catalog.
 enum Todo {
@@ -59,12 +59,16 @@ impl Core {
             let table = machine.catalog().table(&partition.table);
             partition.ready && table.is_none_or(|table| partition.version >= table.version)
         };
+        // What is being split off has no record yet, and the members of its parent.
+        let known = |id: PartitionId| match machine.catalog().partition(id) {
+            Some(partition) => Some((id, Arc::clone(partition), settled(partition))),
+            None => Some((id, Arc::clone(machine.catalog().parent_of(id)?), false)),
+        };
         let here = self.replicas.among(to_compare).into_iter();
-        let here = here.filter_map(|id| machine.catalog().partition(id));
-        let here: Vec<_> = here.map(|it| (Arc::clone(it), settled(it))).collect();
+        let here: Vec<_> = here.filter_map(known).collect();
         let catalog = machine.members();
-        for (partition, is_settled) in here {
-            self.replicas.learn_members(partition.id, &partition.members(), !is_settled);
+        for (id, partition, is_settled) in here {
+            self.replicas.learn_members(id, &partition.members(), !is_settled);
         }
         self.replicas.learn_members(PartitionId::CATALOG, &catalog, false);
     }
@@ -88,6 +92,7 @@ impl Core {
             return Vec::new();
         }
         let mut todo = self.gone(catalog, to_compare);
+        todo.extend(self.split_off(machine.deciding().unwrap_or(catalog), to_compare));
         let due = to_compare.among(catalog.partitions().map(|partition| partition.id));
         for partition in due.into_iter().filter_map(|id| catalog.partition(id)) {
             let members = partition.members();
@@ -99,16 +104,20 @@ impl Core {
             // What this replica has decided, if it leads the catalog, may be ahead of what is applied.
             let decides = machine.deciding().is_some();
             let decided = machine.deciding().unwrap_or(catalog).partition(id);
+            todo.extend(self.missed_child(partition).filter(|_| !doomed));
             match (doomed, here, self.replicas.get(id)) {
                 // A catalog that lags behind may name what is destroyed already.
-                (false, Some((_, replica)), None) if !self.log.is_destroyed(id, *replica) => {
+                (false, Some((_, replica)), None)
+                    if !self.log.is_destroyed(id, *replica) && !self.is_to_come(partition) =>
+                {
                     todo.push(Todo::Create(Arc::clone(partition), *replica));
                 }
                 // The catalog's record does not have this replica. If the id was given out before that record was written, the
                 // replica was removed. Else the catalog here is out of date.
                 (false, here, Some(Replica { group, .. }))
                     if here.is_none_or(|(_, replica)| *replica != group.replica())
-                        && group.replica() < partition.next_replica =>
+                        && group.replica() < partition.next_replica
+                        && !self.splits.is_of(id) =>
                 {
                     todo.push(Todo::Destroy(id));
                 }
@@ -139,9 +148,48 @@ impl Core {
         let here = self.replicas.among(to_compare).into_iter();
         let tables =
             here.filter(|id| *id != PartitionId::CATALOG && self.replicas.get(*id).is_some());
-        let gone =
-            tables.filter(|id| *id < meta.next_partition && catalog.partition(*id).is_none());
+        let is_known = |id| catalog.partition(id).is_some() || catalog.parent_of(id).is_some();
+        let gone = tables.filter(|id| *id < meta.next_partition && !is_known(*id));
         gone.map(Todo::Destroy).collect()
+    }
+
+    /// Reports of partitions that are led here and were split off others.
+    fn split_off(&self, catalog: &Catalog, to_compare: &ToCompare) -> Vec<Todo> {
+        let here = self.replicas.among(to_compare).into_iter();
+        let led = here.filter(|id| self.replicas.get(*id).is_some_and(|it| it.group.is_leading()));
+        let report = |parent: &Arc<PartitionDescription>| {
+            Todo::Report(parent.id, Report::Split(parent.epoch))
+        };
+        led.filter_map(|id| catalog.parent_of(id).map(report)).collect()
+    }
+
+    /// The planned child of a partition whose replica here got a snapshot from after the split. It needs a snapshot too, and may need this
+    /// node's vote.
+    fn missed_child(&self, parent: &PartitionDescription) -> Option<Todo> {
+        let child = parent.child()?;
+        let group = &self.replicas.get(parent.id)?.group;
+        let is_missed = child.replicas.contains(&(self.node, group.replica()))
+            && group.began_without(&child.range)
+            && !self.splits.brings(child.id)
+            && self.replicas.get(child.id).is_none()
+            && !self.log.had(child.id);
+        is_missed.then(|| Todo::Create(Arc::new(child), group.replica()))
+    }
+
+    /// Whether this partition is about to be split off another one here: its data is here already.
+    fn is_to_come(&self, partition: &PartitionDescription) -> bool {
+        let holds_it = |id| {
+            let other = self.replicas.get(id).map(|it| it.group.handle());
+            // One that waits for its first snapshot holds nothing.
+            other.is_some_and(|it| it.applied().get() > 0 && it.range().covers(&partition.range))
+        };
+        // Most partitions were never split.
+        partition.epoch > FIRST_EPOCH
+            && (self.splits.brings(partition.id)
+                || self.replicas.catalog().is_some_and(|machine| {
+                    let siblings = machine.catalog().partitions_of(partition.table).iter();
+                    siblings.map(|sibling| sibling.id).any(holds_it)
+                }))
     }
 
     /// Creates this node's replica of a partition. One of the first begins with the others; one that comes later
@@ -196,7 +244,8 @@ impl Core {
     ) -> Result<(), Error> {
         let partition = start.partition;
         let tablet = start.installed.tablet;
-        let handle = Arc::new(ReplicaHandle::new(partition, tablet, state.applied));
+        self.tablets.used(tablet, partition);
+        let handle = Arc::new(ReplicaHandle::new(partition, tablet, &state));
         let mut group = Group::new(start, &state.conf_state, Arc::clone(&handle))?;
         group.learn_members(members);
         group.begin()?;

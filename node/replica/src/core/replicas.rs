@@ -18,6 +18,7 @@ use crate::feed::FeedRequest;
 use crate::group::{Advance, Fault, Group, Incoming, Members};
 use crate::machine::{CatalogMachine, Configuration, Deferred, Machine, TableMachine};
 use crate::proof::{TICK, Waiter};
+use crate::split::SplitRequest;
 
 /// See the module.
 pub(super) struct LocalReplicas {
@@ -238,6 +239,15 @@ impl LocalReplicas {
     pub(super) fn configure(&mut self, partition: PartitionId, wanted: Configuration) {
         if let Some(Replica { machine: Machine::Table(machine), .. }) = self.activate(partition) {
             machine.configure(wanted);
+        }
+    }
+
+    /// Has a partition be split, if it is led here.
+    pub(super) fn split(&mut self, request: Box<SplitRequest>) {
+        if let Some(Replica { machine: Machine::Table(machine), .. }) =
+            self.activate(request.partition)
+        {
+            machine.split(request);
         }
     }
 

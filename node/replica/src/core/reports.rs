@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use stator_catalog::{Command, PartitionDescription, ReplicaCommand};
+use stator_catalog::{Command, PartitionDescription, ReplicaCommand, SplitCommand};
 use stator_model::{DescriptionVersion, Epoch, NodeId, PartitionId, ReplicaId, TableId, planted};
 
 use super::Core;
 use crate::group::{Fault, Refused};
-use crate::message::{Aligned, Configured, Filled, PeerBatches, Rebuild};
+use crate::message::{Aligned, Configured, Filled, PeerBatches, Rebuild, SplitDone};
 
 /// What a partition's leader has found out, and the catalog does not know.
 #[derive(Clone, Copy, Debug)]
@@ -19,6 +19,8 @@ pub(super) enum Report {
     Configured(DescriptionVersion),
     /// Its group has the members that this epoch asks for.
     Aligned(Epoch),
+    /// What was split off this partition in this epoch has a leader. Of that leader.
+    Split(Epoch),
     /// An index has all items that the partition had when it came.
     Filled(TableId),
     /// Writes were lost that this index had, or that its table had.
@@ -42,6 +44,7 @@ impl Report {
             Self::Ready => Command::PartitionReady { partition },
             Self::Configured(version) => Command::PartitionConfigured { partition, version },
             Self::Aligned(epoch) => Command::Replicas(ReplicaCommand::Changed { partition, epoch }),
+            Self::Split(epoch) => Command::Split(SplitCommand::Done { partition, epoch }),
             Self::Filled(index) => Command::IndexFilled { partition, index },
             Self::Rebuild(index) => Command::RebuildIndex { index },
         }
@@ -57,6 +60,9 @@ impl Report {
             }
             Self::Aligned(epoch) => {
                 batches.aligned(leader, Aligned { partition: id, epoch: epoch.get() });
+            }
+            Self::Split(epoch) => {
+                batches.split(leader, SplitDone { partition: id, epoch: epoch.get() });
             }
             Self::Filled(index) => {
                 batches.filled(leader, Filled { partition: id, index: bytes(index) });
@@ -76,6 +82,7 @@ impl Report {
                 let is_current = epoch == record.epoch || planted!(StaleEpochAccepted);
                 is_current && record.change.is_some()
             }
+            Self::Split(epoch) => epoch == record.epoch && record.split.is_some(),
             Self::Filled(_) | Self::Rebuild(_) => true,
         }
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use stator_model::TabletId;
+use stator_model::{TabletId, planted};
 
 use super::{Core, Replica};
 use crate::apply::ApplyTask;
@@ -16,8 +16,13 @@ impl Core {
     pub(super) fn snapshot_received(&mut self, received: ReceivedSnapshot) {
         let ReceivedSnapshot { sender, partition, address, restored } = received;
         let tablet = restored.tablet;
-        let is_lost = self.is_lost(sender);
-        let replica = if is_lost { None } else { self.replicas.activate(partition) };
+        // IMPORTANT: the old tablet may hold one of the two copies of a child that is not opened yet. The leader sends another snapshot.
+        let must_wait = self.splits.is_of(partition) && !planted!(SplitSkippedBySnapshot);
+        let replica = if must_wait || self.is_lost(sender) {
+            None
+        } else {
+            self.replicas.activate(partition)
+        };
         match replica.map(|replica| replica.group.offer(address, restored)) {
             Some(Ok(Taken::Yes)) => {}
             Some(Ok(Taken::Drop(unused))) => self.output.drop.push(unused),
@@ -39,7 +44,7 @@ impl Replica {
     ) -> TabletId {
         let Restored { tablet, state, catalog } = restored;
         let partition = self.group.handle().partition();
-        let handle = Arc::new(ReplicaHandle::new(partition, tablet, state.applied));
+        let handle = Arc::new(ReplicaHandle::new(partition, tablet, &state));
         let before = self.group.replace_handle(Arc::clone(&handle));
         if let Some(catalog) = catalog {
             self.machine = Machine::Catalog(Box::new(CatalogMachine::new(*catalog, Vec::new())));

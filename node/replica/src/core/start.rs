@@ -4,7 +4,7 @@
 //! its unsynced end, the log replays it; a tablet behind what the log knows to be durable is damage,
 //! and the node refuses to start instead of serving less than it acknowledged.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::ops::Bound;
 use std::time::Duration;
 
@@ -21,8 +21,13 @@ use super::log::LogTasks;
 use super::neighbours::Neighbours;
 use super::picture::Picture;
 use super::placement::Placement;
+use super::reconcile::FIRST_EPOCH;
 use super::replicas::LocalReplicas;
+use super::splits::{PendingSplit, Splits};
+use super::tablets::Tablets;
 use super::{Core, ToCompare};
+use crate::apply::Child;
+use crate::clear::{Clearing, partitions_in};
 use crate::event::Output;
 use crate::group::{Error as GroupError, GroupSettings, Installed};
 use crate::machine::{CatalogMachine, ChangeLimits, Machine, catalog_members};
@@ -173,11 +178,18 @@ impl Core {
             neighbours: Neighbours::new(recovered.start),
             placement: Placement::new(forming.node, repair_after, now),
             clocks: Clocks::default(),
+            tablets: Tablets::default(),
+            splits: Splits::default(),
         };
         let count = recovered.groups.len();
+        let mut shared = BTreeSet::new();
         for group in recovered.groups {
-            core.reopen(group, engine, &founding, now)?;
+            let tablet = group.tablet;
+            if core.reopen(group, engine, &founding, now)? {
+                shared.insert(tablet);
+            }
         }
+        shared.into_iter().try_for_each(|tablet| core.find_split_off(engine, tablet))?;
         if core.replicas.catalog().is_none() {
             if count > 0 {
                 return Err(StartError::CatalogMissing { groups: count });
@@ -223,24 +235,47 @@ impl Core {
     }
 
     /// The members of a group, as far as the catalog here says. It is the first of the groups to be opened.
-    fn members_of(&self, partition: PartitionId) -> Vec<(NodeId, ReplicaId)> {
+    pub(super) fn members_of(&self, partition: PartitionId) -> Vec<(NodeId, ReplicaId)> {
         let Some(machine) = self.replicas.catalog() else { return Vec::new() };
         if partition == PartitionId::CATALOG {
             return machine.members();
         }
-        let record = machine.catalog().partition(partition);
+        let catalog = machine.catalog();
+        let record = catalog.partition(partition).or_else(|| catalog.parent_of(partition));
         record.map_or_else(Vec::new, |record| record.replicas.clone())
     }
 
+    /// Looks for what has its data in a tablet and no replica: it was split off, and not opened yet, or it is what a partition has left there.
+    fn find_split_off(&mut self, engine: &dyn Engine, tablet: TabletId) -> Result<(), StartError> {
+        for (id, state) in partitions_in(engine, tablet)? {
+            let parent =
+                state.origin.and_then(|it| Some((it.parent, self.replicas.get(it.parent)?)));
+            let parent = parent.filter(|(_, parent)| parent.group.tablet() == tablet);
+            match (self.replicas.get(id), parent) {
+                (Some(here), _) if here.group.tablet() == tablet => {}
+                (None, Some((parent, here)))
+                    if !self.log.had(id) && !planted!(ChildClearedAtStart) =>
+                {
+                    let (index, child) = (here.group.handle().applied(), Child { id, state });
+                    self.splits.push(PendingSplit { parent, tablet, index, child });
+                }
+                _ => self.output.clear.push(Clearing::new(tablet, id)),
+            }
+        }
+        Ok(())
+    }
+
+    /// Opens a replica that was here before. Returns whether its partition was split, so that others may use its tablet.
     fn reopen(
         &mut self,
         group: RecoveredGroup,
         engine: &dyn Engine,
         founding: &[Change],
         now: Duration,
-    ) -> Result<(), StartError> {
+    ) -> Result<bool, StartError> {
         let partition = group.group;
         let state = read_state(&group, engine)?;
+        let was_split = state.epoch > FIRST_EPOCH;
         let group = if recover::leapt(&group, &state) {
             // The recovery may have been killed before it was synced, and the log must not be ahead.
             engine.persist()?;
@@ -262,7 +297,8 @@ impl Core {
             Machine::Catalog(machine) => machine.members(),
             Machine::Table(_) => self.members_of(partition),
         };
-        Ok(self.open(start, state, &members, machine)?)
+        self.open(start, state, &members, machine)?;
+        Ok(was_split)
     }
 
     /// A group that was [recovered](recover) goes on behind all that the log has of it, which is void.

@@ -17,7 +17,7 @@ pub(super) struct Election {
     seed: u64,
     /// How often it stood for election.
     candidacies: u64,
-    /// It is the one that is to lead the new group.
+    /// It is the one that is to lead the new group at first.
     stands_first: bool,
 }
 
@@ -70,6 +70,11 @@ impl Group {
             self.draw_timeout();
         }
         Ok(())
+    }
+
+    /// Whether this replica was to lead a new group at first, and no other has led it.
+    pub(crate) fn is_first_leader(&self) -> bool {
+        self.election.stands_first && self.raft.raft.term == 1
     }
 
     /// A tick; `is_silent` says which nodes send nothing. Returns whether raft may have something to send.

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use bytes::Bytes;
 use raft::{RawNode, StateRole};
 use stator_model::{LogIndex, ReplicaId, Term, planted};
 
@@ -28,6 +29,8 @@ pub(super) struct Leadership {
     transfer_to: Option<ReplicaId>,
     /// Members may not be those that are wanted. So it begins: the leader before may have left a change half done.
     pub(super) is_unaligned: bool,
+    /// The entry that was proposed to split the partition, and its border, until it is committed.
+    pub(super) split: Option<(LogIndex, Bytes)>,
     pub(super) proofs: Proofs,
     pub(super) stamps: Stamps,
     pub(super) proposals: Proposals,
@@ -50,6 +53,7 @@ impl Leadership {
             since: Duration::ZERO,
             transfer_to: None,
             is_unaligned: true,
+            split: None,
             proofs: Proofs::after(round),
             stamps: Stamps::default(),
             proposals: Proposals::default(),

@@ -31,6 +31,11 @@ impl Incoming {
         !append.entries.is_empty()
     }
 
+    /// Whether the sender stands for election.
+    pub(crate) fn asks_for_vote(&self) -> bool {
+        matches!(self, Self::Raft(RaftMessage { body: Some(Body::Vote(_)), .. }))
+    }
+
     /// The receiver, the sender and the term.
     fn address(&self) -> (u64, u64, u64) {
         match self {

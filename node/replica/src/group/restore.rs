@@ -9,7 +9,7 @@ use std::sync::Arc;
 use raft::prelude::{Message, MessageType, Snapshot};
 use stator_catalog::Catalog;
 use stator_log::Record;
-use stator_model::TabletId;
+use stator_model::{KeyRange, TabletId, planted};
 use stator_store::state::PartitionState;
 
 use super::check::Fault;
@@ -73,6 +73,9 @@ impl Group {
         }
         let (index, log_term) = (restored.state.applied.get(), restored.state.applied_term.get());
         self.standing().check_snapshot(term, index, log_term)?;
+        if self.commit_split(&restored.state) {
+            return Ok(Taken::Drop(unused));
+        }
         let mut snapshot = Snapshot::default();
         let metadata = snapshot.mut_metadata();
         (metadata.index, metadata.term) = (index, log_term);
@@ -92,6 +95,21 @@ impl Group {
         Ok(older.map_or(Taken::Yes, |older| Taken::Drop(older.tablet)))
     }
 
+    /// If the log here has the split that a snapshot shows as applied, commits it. Returns whether it has yet to be applied.
+    ///
+    /// IMPORTANT: the snapshot holds nothing of the child, and this replica may be one of the majority that holds the child's items.
+    fn commit_split(&mut self, snapshot: &PartitionState) -> bool {
+        let Some(split) = snapshot.last_split else { return false };
+        let (log, index) = (&mut self.raft.raft.raft_log, split.index.get());
+        let is_here = (log.applied + 1..=log.last_index()).contains(&index)
+            && log.match_term(index, split.term.get());
+        if !is_here || planted!(SplitSkippedBySnapshot) {
+            return false;
+        }
+        log.commit_to(index);
+        true
+    }
+
     /// Raft hands out the snapshot that it was shown: the replica begins anew with it.
     pub(super) fn restore(&mut self, ready: u64, records: &mut Vec<Record>) -> Option<Restored> {
         let restored = self.restoration.offered.take()?;
@@ -106,6 +124,12 @@ impl Group {
         let installed = Installed { tablet: restored.tablet, index, term, state };
         self.log.push_installed(installed, records);
         Some(restored)
+    }
+
+    /// Whether this range was no part of the partition when the replica got its tablet.
+    pub(crate) fn began_without(&self, range: &KeyRange) -> bool {
+        let began = PartitionState::decode(&self.log.installed().state);
+        began.is_ok_and(|began| !began.range.covers(range))
     }
 
     /// Readers look at this from now on. Returns what they looked at, which serves no more.

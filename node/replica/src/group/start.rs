@@ -57,6 +57,11 @@ pub(crate) struct GroupSettings {
 pub(crate) enum Past {
     /// Nothing: it begins here.
     New,
+    /// Nothing: its partition was split off another one.
+    SplitOff {
+        /// Whether it is the first to stand for election.
+        stands_first: bool,
+    },
     /// Whatever a voter can have: the process was started again.
     Restarted,
 }
@@ -123,11 +128,14 @@ impl Group {
             {
                 start.now + ELECTION_TIMEOUT
             }
-            Past::Restarted | Past::New => Duration::ZERO,
+            Past::Restarted | Past::SplitOff { .. } | Past::New => Duration::ZERO,
         };
-        // The catalog gave the first id to the one that is to lead, so that leaders are spread.
-        let is_first = members.voters.iter().min() == Some(&start.replica);
-        let stands_first = start.past == Past::New && is_first;
+        let stands_first = match start.past {
+            // The catalog gave the first id to the one that is to lead, so that leaders are spread.
+            Past::New => members.voters.iter().min() == Some(&start.replica),
+            Past::SplitOff { stands_first } => stands_first,
+            Past::Restarted => false,
+        };
         let mut group = Self {
             partition,
             replica: start.replica,

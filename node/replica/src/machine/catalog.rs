@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use stator_catalog::{Catalog, Change, ChangeLimits, Command, FeatureLevel};
+use stator_catalog::{Catalog, Change, ChangeLimits, Command, FeatureLevel, PartitionDescription};
 use stator_model::{DescriptionVersion, Epoch, LogIndex, NodeId, ReplicaId, UnixMillis};
 use stator_store::keys;
 
@@ -165,8 +165,11 @@ impl CatalogMachine {
     /// Notes which partitions a change is about, before it is made.
     fn note(&mut self, change: &Change) {
         let table = match change {
-            Change::PutPartition(partition) => return self.changed.add(partition.id),
-            Change::RemovePartition(id) => return self.changed.add(*id),
+            Change::PutPartition(partition) => return self.note_partition(partition),
+            Change::RemovePartition(id) => {
+                let removed = self.applied.partition(*id).cloned();
+                return removed.iter().for_each(|partition| self.note_partition(partition));
+            }
             Change::PutTable(table) => table.id,
             Change::RemoveTable(id) => *id,
             Change::PutNode(_) | Change::RemoveNode(_) => return self.changed.add_all(),
@@ -177,6 +180,12 @@ impl CatalogMachine {
         };
         let partitions = self.applied.partitions_of(table).iter();
         partitions.for_each(|partition| self.changed.add(partition.id));
+    }
+
+    /// A partition, and what is being split off it.
+    fn note_partition(&mut self, partition: &PartitionDescription) {
+        self.changed.add(partition.id);
+        partition.split.iter().for_each(|split| self.changed.add(split.child));
     }
 }
 

@@ -22,6 +22,9 @@ use crate::expiry;
 use crate::feed::{self, FeedRequest};
 use crate::lag::{IndexStatus, Late, Recorded};
 use crate::overlay::{Overlay, Seen};
+use crate::split::SplitRequest;
+
+mod split;
 
 /// Upkeep that waits, at most. What is refused is found again.
 const UPKEEP: usize = 4;
@@ -38,6 +41,8 @@ pub(crate) struct TableMachine {
     feeds: VecDeque<FeedRequest>,
     /// What the catalog says of the table, as far as the partition has to know it.
     wanted: Option<Configuration>,
+    /// How the partition is to be split.
+    split: Option<Box<SplitRequest>>,
     upkeep: VecDeque<Upkeep>,
     /// Bytes that were looked at in this turn.
     looked_at: usize,
@@ -66,7 +71,7 @@ struct Leading {
     version: DescriptionVersion,
     /// What was applied when it began to lead.
     since: LogIndex,
-    /// Another version is proposed: until it is applied nothing is evaluated.
+    /// Another version or a split is proposed: until that is applied nothing is evaluated.
     is_configuring: bool,
     range: KeyRange,
     overlay: Overlay<Option<SharedItem>>,
@@ -103,7 +108,8 @@ pub(super) struct Staged {
 impl TableMachine {
     pub(crate) fn new(partition: PartitionId, limits: ChangeLimits) -> Self {
         let (queue, feeds, upkeep) = (WriteQueue::new(), VecDeque::new(), VecDeque::new());
-        Self { partition, limits, queue, feeds, wanted: None, upkeep, looked_at: 0, leading: None }
+        let (wanted, split, leading) = (None, None, None);
+        Self { partition, limits, queue, feeds, wanted, split, upkeep, looked_at: 0, leading }
     }
 
     /// The version of the table's description that the partition runs under, if it is led here.
@@ -116,8 +122,17 @@ impl TableMachine {
         self.wanted = Some(wanted);
     }
 
-    /// The partition runs under what was wanted.
+    /// Has the partition be split so.
+    pub(crate) fn split(&mut self, request: Box<SplitRequest>) {
+        self.split = Some(request);
+    }
+
+    /// The partition runs under what was wanted, or is split.
     pub(crate) fn configured(&mut self, state: &PartitionState) {
+        if self.leading.as_ref().is_some_and(|leading| leading.epoch != state.epoch) {
+            // Nothing is under way: it goes on with what is left of it.
+            return self.lead(state);
+        }
         if let Some(leading) = &mut self.leading
             && leading.version != state.description_version
         {
@@ -212,6 +227,11 @@ impl TableMachine {
             if wanted.stream != leading.totals.shard.map(|open| open.shard.stream) {
                 staged.begin_shard(self.partition, wanted.stream, now, &mut writes);
             }
+            return Some(staged.draft(writes, deferred));
+        }
+        if let Some(request) = self.split.take().filter(|request| leading.may_split(request)) {
+            leading.split(*request, now, &mut staged, &mut writes);
+            staged.configures = !planted!(EvaluatesWhileSplitting);
             return Some(staged.draft(writes, deferred));
         }
         // A clock that is ahead of all others would have changes forgotten before their time.
@@ -358,10 +378,9 @@ impl Leading {
         deferred: &mut Vec<Deferred>,
     ) {
         let FeedRequest { feed, found, responder, .. } = request;
-        let is_here = |change: &EntryChange| self.range.contains(&change.location);
         let reason = match () {
             () if self.table != Some(feed.index) => Some(NotDone::Stale),
-            () if !feed.changes.iter().all(is_here) => Some(NotDone::NotHere),
+            () if !feed.lies_in(&self.range) => Some(NotDone::NotHere),
             () if found.applied < self.overlay.floor().max(self.collections.floor()) => {
                 Some(NotDone::PrefetchTooOld)
             }
@@ -469,15 +488,13 @@ fn look_up<T: Clone>(
 }
 
 impl Totals {
-    /// Counts an item that had `before` bytes and has `after`; `None` is no item.
+    /// Counts an item that had `before` bytes and has `after`; `None` is no item. Wraps below zero: see [`Split`](crate::entry::Split).
     fn count(&mut self, before: Option<u64>, after: Option<u64>) {
-        self.items =
-            (self.items + u64::from(after.is_some())).saturating_sub(u64::from(before.is_some()));
-        self.bytes = (self.bytes + after.unwrap_or(0)).saturating_sub(before.unwrap_or(0));
+        let (came, went) = (u64::from(after.is_some()), u64::from(before.is_some()));
+        self.items = self.items.wrapping_add(came).wrapping_sub(went);
+        self.bytes = self.bytes.wrapping_add(after.unwrap_or(0)).wrapping_sub(before.unwrap_or(0));
     }
-}
 
-impl Totals {
     /// Counts an entry that is written.
     fn count_entry(&mut self, write: &EntryWrite) {
         let known = self.local_indexes.iter().position(|totals| totals.index == write.index);
@@ -488,10 +505,10 @@ impl Totals {
         });
         let Some(totals) = self.local_indexes.get_mut(at) else { return };
         let size = |size: ItemSize| u64::from(size.0);
-        totals.entries = (totals.entries + u64::from(write.after.is_some()))
-            .saturating_sub(u64::from(write.before.is_some()));
-        totals.bytes = (totals.bytes + write.after.as_ref().map_or(0, |entry| size(entry.size())))
-            .saturating_sub(write.before.map_or(0, size));
+        let (came, went) = (u64::from(write.after.is_some()), u64::from(write.before.is_some()));
+        totals.entries = totals.entries.wrapping_add(came).wrapping_sub(went);
+        let came = write.after.as_ref().map_or(0, |entry| size(entry.size()));
+        totals.bytes = totals.bytes.wrapping_add(came).wrapping_sub(write.before.map_or(0, size));
     }
 }
 

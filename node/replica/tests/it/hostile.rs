@@ -228,6 +228,7 @@ fn any_message() -> impl Strategy<Value = PeerMessage> {
         0..3_u32,
     );
     parts.prop_map(|(heartbeats, heartbeat_answers, raft, ready, start)| PeerMessage {
+        split: Vec::new(),
         filled: Vec::new(),
         rebuild: Vec::new(),
         configured: ready.iter().map(|id| Configured { partition: *id, version: 7 }).collect(),

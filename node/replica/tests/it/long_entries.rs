@@ -43,7 +43,7 @@ fn backlog(trio: &Trio, source: u64, count: u64) -> Feed {
         EntryChange { at, location, entry: Some(Arc::new(item)) }
     };
     let (source, until) = (PartitionId::new(source), Timestamp::from_bits(count));
-    Feed { index: index.id, source, until, changes: (1..=count).map(change).collect() }
+    Feed { index: index.id, source, until, changes: (1..=count).map(change).collect(), range: None }
 }
 
 #[test]

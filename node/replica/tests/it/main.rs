@@ -25,4 +25,5 @@ mod peers;
 mod pressure;
 mod recover;
 mod restart;
+mod splits;
 mod trim;

@@ -12,7 +12,7 @@ use crate::rig::{create_body, create_command_of, is_done};
 use crate::trio::Trio;
 
 /// The nodes but the one at this place.
-fn others(at: usize) -> BTreeSet<NodeId> {
+pub(crate) fn others(at: usize) -> BTreeSet<NodeId> {
     let here = at as u64 + 1;
     (1..=3).filter(|id| *id != here).map(NodeId::new).collect()
 }

@@ -221,7 +221,7 @@ impl Rig {
     /// Lets the core hand out what it has.
     pub(crate) fn flush(&mut self) {
         let now = Now { wall: self.now, running: self.uptime };
-        let Output { log, apply, publish, settled, drop, send, snapshots, refused } =
+        let Output { log, apply, publish, settled, drop, send, snapshots, refused, .. } =
             self.core.flush(now).unwrap();
         let is_silent = send.is_empty() && snapshots.is_empty() && refused.is_empty();
         assert!(is_silent, "a single node has no peers");

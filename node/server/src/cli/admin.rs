@@ -89,6 +89,11 @@ pub enum AdminCommand {
         /// The node that gets one
         to: String,
     },
+    /// Split a partition in two
+    Split {
+        /// The partition, such as p17
+        partition: Id<PartitionId>,
+    },
     /// Cancel a change of a partition's replicas, and go back to the previous ones
     Cancel {
         /// The partition, such as p17

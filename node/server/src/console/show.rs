@@ -81,7 +81,11 @@ pub(super) fn partitions(partitions: &[Partition], nodes: &[Node]) -> String {
             it.epoch.to_string(),
             it.leader.map_or_else(|| "-".to_owned(), |leader| name(nodes, leader)),
             replicas.join(","),
-            it.change.map_or_else(|| "-".to_owned(), |it| change(it, nodes)),
+            match (it.change, it.split) {
+                (Some(it), _) => change(it, nodes),
+                (None, Some(child)) => format!("split: {child}"),
+                (None, None) => "-".to_owned(),
+            },
         ]
     }));
     table(rows)

@@ -217,11 +217,15 @@ impl Gauges {
             let waits = handles.clone().filter_map(|handle| handle.index_waits_since()).min();
             let lag = waits.map_or(0, |since| now.0.saturating_sub(since.0) / 1_000);
             self.index_lag.with_label_values(&[&table.name]).set(signed(lag));
-            let (items, bytes) = handles
-                .map(|handle| handle.statistics())
-                .fold((0, 0), |(items, bytes), (more, larger)| (items + more, bytes + larger));
-            self.items.with_label_values(&[&table.name]).set(signed(items));
-            self.bytes.with_label_values(&[&table.name]).set(signed(bytes));
+            let (items, bytes) = handles.map(|handle| handle.statistics()).fold(
+                (0_u64, 0_u64),
+                |(items, bytes), (more, larger)| {
+                    // Those of partitions that were one wrap: only their sum is right.
+                    (items.wrapping_add(more), bytes.wrapping_add(larger))
+                },
+            );
+            self.items.with_label_values(&[&table.name]).set(items.cast_signed().max(0));
+            self.bytes.with_label_values(&[&table.name]).set(bytes.cast_signed().max(0));
         }
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{io, thread};
 
-use stator_coordinator::{Environment as _, expiry, indexes, upkeep};
+use stator_coordinator::{Environment as _, expiry, indexes, splits, upkeep};
 use stator_model::{PartitionId, TableId};
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
@@ -17,20 +17,30 @@ use super::Node;
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 impl Node {
-    /// Deletes what has expired, for ever.
-    pub(crate) async fn expire_items(self: Arc<Self>) {
-        expiry::run(&*self).await;
+    /// Begins all of it, for ever.
+    pub(crate) fn work_by_itself(self: &Arc<Self>) {
+        let node = Arc::clone(self);
+        tokio::spawn(async move { expiry::run(&*node).await });
+        tokio::spawn(Arc::clone(self).follow_picture());
     }
 
-    /// Sees to it that each index is fed, for ever.
-    pub(crate) async fn feed_indexes(self: Arc<Self>) {
-        let mut tasks: HashMap<(PartitionId, TableId), JoinHandle<()>> = HashMap::new();
+    /// Sees to it that each index is fed and each split is carried out.
+    async fn follow_picture(self: Arc<Self>) {
+        let mut feeds: HashMap<(PartitionId, TableId), JoinHandle<()>> = HashMap::new();
+        let mut splits: HashMap<PartitionId, JoinHandle<()>> = HashMap::new();
         loop {
-            tasks.retain(|_, task| !task.is_finished());
+            feeds.retain(|_, task| !task.is_finished());
             for (handle, index) in self.view(indexes::to_feed) {
-                tasks.entry((handle.partition(), index)).or_insert_with(|| {
+                feeds.entry((handle.partition(), index)).or_insert_with(|| {
                     let node = Arc::clone(&self);
                     tokio::spawn(async move { indexes::feed(&*node, handle, index).await })
+                });
+            }
+            splits.retain(|_, task| !task.is_finished());
+            for handle in self.view(splits::to_split) {
+                splits.entry(handle.partition()).or_insert_with(|| {
+                    let node = Arc::clone(&self);
+                    tokio::spawn(async move { splits::carry_out(&*node, handle).await })
                 });
             }
             self.changed(LOOK_EVERY).await;

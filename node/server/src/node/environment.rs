@@ -1,7 +1,7 @@
 //! What the coordination of requests runs on here: the store, the core, clocks and the other nodes.
 
 use std::num::NonZeroU32;
-use std::sync::PoisonError;
+use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -79,6 +79,14 @@ impl Environment for Node {
 
     fn changed(&self, limit: Duration) -> impl Future<Output = ()> + Send {
         self.picture.changed(limit)
+    }
+
+    async fn read_apart<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&dyn Engine) -> T + Send + 'static,
+    ) -> Option<T> {
+        let engine = Arc::clone(&self.engine);
+        tokio::task::spawn_blocking(move || read(&*engine)).await.ok()
     }
 
     fn all<F>(&self, work: Vec<F>) -> impl Future<Output = Vec<F::Output>> + Send

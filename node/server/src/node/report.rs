@@ -34,7 +34,7 @@ impl Node {
             counts.total += 1;
             counts.under_replicated += usize::from(is_under_replicated(catalog, partition));
             counts.without_leader += usize::from(here.is_some_and(|it| it.leader().is_none()));
-            counts.changing += usize::from(partition.change.is_some());
+            counts.changing += usize::from(partition.is_changing());
         }
         Some(Status {
             cluster: format!("{:032x}", u128::from_be_bytes(meta.cluster)),
@@ -203,6 +203,7 @@ fn partition(
             add: change.add.map(|(node, _)| Id(node)),
             remove: change.remove.map(|(node, _)| Id(node)),
         }),
+        split: partition.split.as_ref().map(|split| Id(split.child)),
         leader: leader.map(Id),
     }
 }

@@ -157,10 +157,7 @@ pub(super) fn run(
         }
         println(&greet(&open));
         let all = nodes.clone();
-        for node in &nodes {
-            tokio::spawn(Arc::clone(node).expire_items());
-            tokio::spawn(Arc::clone(node).feed_indexes());
-        }
+        nodes.iter().for_each(|node| node.work_by_itself());
         tokio::spawn(async move { manifests.follow(&all).await });
         let serving = open.into_iter().zip(edges).map(|(open, edge)| {
             let node = Arc::clone(edge.service().node());

@@ -7,12 +7,11 @@
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::ops::Bound;
 
-use stator_model::{LogIndex, NodeId, PartitionId, Term};
+use stator_model::{KeyRange, LogIndex, NodeId, PartitionId, TabletId, Term};
 use stator_replica::message::Body;
 use stator_replica::{ApplyTask, PeerMessage, Published};
-use stator_store::Engine;
+use stator_store::{Engine, own_entries};
 
 use crate::violation::{Verdict, Violation, ensure};
 
@@ -117,7 +116,9 @@ pub fn hold(sites: &[Site<'_>]) -> Verdict {
     for (node, picture, engine) in sites {
         let replicas: BTreeMap<_, _> = picture.replicas.iter().collect();
         for (partition, handle) in replicas {
-            let digest = digest(*engine, handle.tablet())?;
+            let range = picture.catalog.partition(*partition).map(|it| it.range.clone());
+            let digest =
+                digest(*engine, handle.tablet(), (*partition, &range.unwrap_or(KeyRange::ALL)))?;
             let (other, expected) = *seen.entry(*partition).or_insert((*node, digest));
             ensure(digest == expected, NAME, || {
                 format!("{partition} holds one thing on {node} and another on {other}")
@@ -127,11 +128,15 @@ pub fn hold(sites: &[Site<'_>]) -> Verdict {
     Ok(())
 }
 
-fn digest(engine: &dyn Engine, tablet: stator_model::TabletId) -> Result<u64, Violation> {
+fn digest(
+    engine: &dyn Engine,
+    tablet: TabletId,
+    partition: (PartitionId, &KeyRange),
+) -> Result<u64, Violation> {
     let broken = |error: &dyn std::fmt::Display| Violation::new(NAME, format!("{tablet}: {error}"));
     let view = engine.snapshot().map_err(|error| broken(&error))?;
     let mut digest = DefaultHasher::new();
-    for pair in view.scan(tablet, Bound::Unbounded, Bound::Unbounded) {
+    for pair in own_entries(&*view, tablet, partition, &[]) {
         let (key, value) = pair.map_err(|error| broken(&error))?;
         key.hash(&mut digest);
         value[..].hash(&mut digest);

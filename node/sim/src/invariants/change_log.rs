@@ -7,21 +7,23 @@
 //!
 //! Shards follow each other without a gap, and each says which one it follows.
 //!
+//! The change log of a partition that was split off begins in that of its parent.
+//!
 //! Reference: stator-replica (`machine/changes.rs`).
 
 use std::collections::BTreeMap;
-use std::ops::Bound;
 
 use stator_model::binary::BinaryItem;
 use stator_model::{
-    Item, ItemView, Shard, Stream, StreamView, TableDescription, Timestamp, UnixMillis,
-    is_same_item, to_item_of,
+    KeyRange, Location, PartitionId, Shard, Stream, StreamView, TableDescription, TableStatus,
+    Timestamp, UnixMillis, is_same_item, to_item,
 };
 use stator_replica::Published;
 use stator_store::keys::{self, Key};
 use stator_store::state::PartitionState;
-use stator_store::{ChangeRecord, Engine, StoredItem, shard};
+use stator_store::{ChangeRecord, Engine, StoredItem, own_entries, shard};
 
+use super::agreement::Site;
 use crate::violation::{Verdict, Violation, ensure};
 
 const NAME: &str = "change_log";
@@ -29,38 +31,28 @@ const NAME: &str = "change_log";
 /// What a tablet holds of a partition.
 #[derive(Default)]
 struct Content {
-    /// By their keys in binary form.
-    items: BTreeMap<Vec<u8>, StoredItem>,
-    changes: BTreeMap<Vec<u8>, Vec<(Timestamp, ChangeRecord)>>,
+    items: BTreeMap<Location, StoredItem>,
+    changes: BTreeMap<Location, Vec<(Timestamp, ChangeRecord)>>,
     shards: Vec<Shard>,
     /// Streams that show whole items, before and after.
     whole: Vec<UnixMillis>,
+    /// What is from then or before may be missing.
+    horizon: Timestamp,
+    /// What is later may be missing too: the replica has not applied it.
+    highest: Timestamp,
 }
 
-/// Checks the change log of every partition here. What is from `horizon` or before may be deleted.
+/// Checks the change log of every partition. What is from `horizon` or before may be deleted.
 ///
 /// # Errors
 /// The first violation.
-pub fn hold(picture: &Published, engine: &dyn Engine, horizon: Timestamp) -> Verdict {
-    let view = engine.snapshot().map_err(|error| broken(&error))?;
+pub fn hold(sites: &[Site<'_>], horizon: Timestamp) -> Verdict {
+    let Some((_, picture, _)) = sites.first() else { return Ok(()) };
     for partition in picture.catalog.partitions() {
-        let table = picture.catalog.table(&partition.table);
-        let (Some(handle), Some(table)) = (picture.replicas.get(&partition.id), table) else {
-            continue;
-        };
-        let tablet = handle.tablet();
-        let state = view.get(tablet, &keys::state_key(partition.id));
-        let Some(state) = state.map_err(|error| broken(&error))? else { continue };
-        let state = PartitionState::decode(&state).map_err(|error| broken(&error))?;
-        let is_whole = |stream: &&Stream| stream.view == StreamView::NewAndOldImages;
-        let whole = table.streams.iter().filter(is_whole).map(|stream| stream.enabled).collect();
-        let mut content = Content { whole, ..Content::default() };
-        for entry in view.scan(tablet, Bound::Unbounded, Bound::Unbounded) {
-            let (key, value) = entry.map_err(|error| broken(&error))?;
-            content.take(&key, value, table).map_err(|error| broken(&error))?;
-        }
-        let open = state.shard.map(|open| open.shard);
-        content.shards.extend(open);
+        let Some(table) = picture.catalog.table(&partition.table) else { continue };
+        let content = Content::read(sites, table, (partition.id, None), horizon)?;
+        let horizon = content.horizon;
+        let open = content.shards.last().filter(|shard| shard.ended.is_none());
         let seen = |what: String| format!("{} of {}: {what}", partition.id, table.name);
         content.shards_follow(horizon).map_err(|what| Violation::new(NAME, seen(what)))?;
         for changes in content.changes.values() {
@@ -95,15 +87,72 @@ fn broken(error: &dyn std::fmt::Display) -> Violation {
     Violation::new(NAME, error.to_string())
 }
 
-fn key_of(item: &dyn ItemView, table: &TableDescription) -> Vec<u8> {
-    let is_key = |name: &str| table.key_schema.attributes().any(|it| it.name == name);
-    let key: Item = to_item_of(item, &is_key);
-    let mut bytes = Vec::new();
-    key.put_binary(&mut bytes);
-    bytes
+/// A table is ACTIVE only if all its partitions record its stream, a planned child too.
+///
+/// # Errors
+/// If one here does not.
+pub fn children_record(picture: &Published, engine: &dyn Engine) -> Verdict {
+    let catalog = &picture.catalog;
+    for child in catalog.unfinished_splits().filter_map(|id| catalog.partition(id)?.child()) {
+        let table = catalog.table(&child.table).filter(|it| it.status == TableStatus::Active);
+        let Some((table, handle)) = table.zip(picture.replicas.get(&child.id)) else { continue };
+        let Ok(Some(state)) = engine.get(handle.tablet(), &keys::state_key(child.id)) else {
+            continue;
+        };
+        let state = PartitionState::decode(&state).map_err(|error| broken(&error))?;
+        let records = state.shard.map(|it| it.shard.stream) == table.stream().map(|it| it.enabled);
+        ensure(records || state.description_version > table.version, NAME, || {
+            format!("{} is ACTIVE, and {} does not record its stream", table.name, child.id)
+        })?;
+    }
+    Ok(())
 }
 
 impl Content {
+    /// What a partition holds, with the changes in a range, or in its own, that it and its ancestors on these nodes have recorded.
+    fn read(
+        sites: &[Site<'_>],
+        table: &TableDescription,
+        (id, range): (PartitionId, Option<&KeyRange>),
+        horizon: Timestamp,
+    ) -> Result<Self, Violation> {
+        let mut content = Self { horizon, ..Self::default() };
+        let site = sites
+            .iter()
+            .find_map(|(_, picture, engine)| Some((picture.replicas.get(&id)?.tablet(), engine)));
+        let Some((tablet, engine)) = site else { return Ok(content) };
+        let view = engine.snapshot().map_err(|error| broken(&error))?;
+        let state = view.get(tablet, &keys::state_key(id)).map_err(|error| broken(&error))?;
+        let Some(state) = state else { return Ok(content) };
+        let state = PartitionState::decode(&state).map_err(|error| broken(&error))?;
+        let range = range.unwrap_or(&state.range);
+        if let Some(origin) = state.origin {
+            content = Self::read(sites, table, (origin.parent, Some(range)), horizon)?;
+            if content.highest < origin.at {
+                content.horizon = horizon.max(origin.at);
+            }
+            let horizon = content.horizon;
+            let is_inherited = |at: Timestamp| horizon < at && at <= origin.at;
+            content.items.clear();
+            content.shards.retain(|shard| shard.ended.is_some_and(is_inherited));
+            content
+                .changes
+                .values_mut()
+                .for_each(|changes| changes.retain(|(at, _)| *at > horizon));
+        }
+        let is_whole = |stream: &&Stream| stream.view == StreamView::NewAndOldImages;
+        content.whole =
+            table.streams.iter().filter(is_whole).map(|stream| stream.enabled).collect();
+        for entry in own_entries(&*view, tablet, (id, &state.range), &[]) {
+            let (key, value) = entry.map_err(|error| broken(&error))?;
+            content.take(&key, value, table).map_err(|error| broken(&error))?;
+        }
+        content.changes.retain(|location, _| range.contains(location));
+        content.shards.extend(state.shard.map(|open| open.shard));
+        content.highest = state.highest;
+        Ok(content)
+    }
+
     fn take(
         &mut self,
         key: &[u8],
@@ -111,15 +160,16 @@ impl Content {
         table: &TableDescription,
     ) -> Result<(), stator_store::Malformed> {
         match Key::parse(key)? {
-            Key::Item(_) => {
-                let item = StoredItem::parse(value)?;
-                self.items.insert(key_of(&item, table), item);
-            }
+            Key::Item(location) => _ = self.items.insert(location, StoredItem::parse(value)?),
             Key::ChangeRecord(_, at) => {
                 let record = ChangeRecord::decode(&value)?;
                 let image: Option<&BinaryItem> = record.new.as_ref().or(record.old.as_ref());
-                let key = image.map_or_else(Vec::new, |image| key_of(image, table));
-                self.changes.entry(key).or_default().push((at, record));
+                let key = image.and_then(|image| table.key_schema.item_key(&to_item(image)).ok());
+                let key = key.expect("a record has the key of its item");
+                self.changes
+                    .entry(key.location(&table.hash_secret))
+                    .or_default()
+                    .push((at, record));
             }
             Key::Shard(_, started) => self.shards.push(shard::decode(started, &value)?),
             Key::State(_)

@@ -4,12 +4,11 @@
 //! Reference: stator-replica, `expiry`.
 
 use std::collections::BTreeSet;
-use std::ops::Bound;
 
 use stator_model::{Expiry, Location, UnixMillis};
 use stator_replica::Published;
 use stator_store::keys::{self, Key};
-use stator_store::{Engine, StoredItem};
+use stator_store::{Engine, StoredItem, own_entries};
 
 use crate::violation::{Verdict, Violation, ensure};
 
@@ -30,7 +29,8 @@ pub fn hold(picture: &Published, engine: &dyn Engine, now: UnixMillis) -> Verdic
             continue;
         };
         let (mut entries, mut items) = (BTreeSet::new(), Vec::<(Expiry, Location)>::new());
-        for entry in view.scan(handle.tablet(), Bound::Unbounded, Bound::Unbounded) {
+        let own = (partition.id, &partition.range);
+        for entry in own_entries(&*view, handle.tablet(), own, &[]) {
             let (key, value) = entry.map_err(|error| broken(&error))?;
             if let Ok(entry) = keys::expiry_entry(&key) {
                 entries.insert(entry);

@@ -4,11 +4,10 @@
 //! Reference: "Using Global Secondary Indexes in DynamoDB", developer guide.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Bound;
 
 use stator_model::{Item, Location, PartitionId, TableId};
-use stator_store::StoredItem;
 use stator_store::keys::Key;
+use stator_store::{StoredItem, own_entries};
 
 use super::agreement::Site;
 use crate::violation::Violation;
@@ -28,7 +27,8 @@ pub fn hold(sites: &[Site<'_>]) -> Result<u64, Violation> {
             let Some(partition) = picture.catalog.partition(handle.partition()) else { continue };
             let items = all.entry(partition.table).or_default();
             let view = engine.snapshot().map_err(|error| broken(&error))?;
-            for entry in view.scan(handle.tablet(), Bound::Unbounded, Bound::Unbounded) {
+            let own = (partition.id, &partition.range);
+            for entry in own_entries(&*view, handle.tablet(), own, &[]) {
                 let (key, value) = entry.map_err(|error| broken(&error))?;
                 if let Ok(Key::Item(location)) = Key::parse(&key) {
                     let item = StoredItem::parse(value).map_err(|error| broken(&error))?;

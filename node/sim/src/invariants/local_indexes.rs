@@ -6,15 +6,16 @@
 //! Reference: "Local secondary indexes", DynamoDB developer guide.
 
 use std::collections::BTreeMap;
-use std::ops::Bound;
 
 use bytes::Bytes;
 use stator_model::index::{collection, entry_location};
-use stator_model::{Item, ItemView, LocalIndexId, Location, TableDescription, TabletId};
+use stator_model::{
+    Epoch, Item, ItemView, LocalIndexId, Location, PartitionId, TableDescription, TabletId,
+};
 use stator_replica::Published;
 use stator_store::keys::{self, Key};
 use stator_store::state::{IndexTotals, PartitionState};
-use stator_store::{Engine, ReadView, StoredItem, collection as sizes};
+use stator_store::{Engine, ReadView, StoredItem, collection as sizes, own_entries};
 
 use crate::violation::{Verdict, Violation, ensure};
 
@@ -42,7 +43,7 @@ pub fn hold(picture: &Published, engine: &dyn Engine) -> Verdict {
         let state = view.get(handle.tablet(), &keys::state_key(partition.id));
         let Some(state) = state.map_err(|error| broken(&error))? else { continue };
         let state = PartitionState::decode(&state).map_err(|error| broken(&error))?;
-        let (items, found) = read(&*view, handle.tablet(), &state)?;
+        let (items, found) = read(&*view, (partition.id, handle.tablet()), &state)?;
         let expected = expected(table, &items)?;
         let differs = |what: &str| {
             let seen = format!("{} of {}: {what} of the indexes differ", partition.id, table.name);
@@ -59,7 +60,8 @@ pub fn hold(picture: &Published, engine: &dyn Engine) -> Verdict {
         if found.collections != expected.collections {
             return Err(differs("collections"));
         }
-        if found.totals != expected.totals {
+        // Of partitions that were one only the sum is right: see `statistics`.
+        if state.epoch == Epoch::new(1) && found.totals != expected.totals {
             return Err(differs("figures"));
         }
     }
@@ -73,11 +75,11 @@ fn broken(error: &dyn std::fmt::Display) -> Violation {
 /// What a tablet holds: its items, and what belongs to indexes.
 fn read(
     view: &dyn ReadView,
-    tablet: TabletId,
+    (partition, tablet): (PartitionId, TabletId),
     state: &PartitionState,
 ) -> Result<(Vec<(Location, StoredItem)>, Content), Violation> {
     let (mut items, mut content) = (Vec::new(), Content::default());
-    for entry in view.scan(tablet, Bound::Unbounded, Bound::Unbounded) {
+    for entry in own_entries(view, tablet, (partition, &state.range), &[]) {
         let (key, value) = entry.map_err(|error| broken(&error))?;
         match Key::parse(&key).map_err(|error| broken(&error))? {
             Key::Item(location) => {

@@ -1,5 +1,6 @@
 //! **No tablet prefix is used twice**, whatever was lost in between: not for two tablets, not in two
-//! keyspaces. A reused prefix would show the old tablet's leftovers as a new table's items.
+//! keyspaces. A reused prefix would show the old tablet's leftovers as a new table's items. Only what is split off
+//! a partition begins in its tablet.
 //!
 //! Reference: docs/ARCHITECTURE.md, "What must stay true": ids are minted once.
 
@@ -7,6 +8,7 @@ use std::collections::BTreeSet;
 
 use stator_log::{Record, Recovered};
 use stator_model::StartNumber;
+use stator_store::state::PartitionState;
 
 use crate::violation::{Verdict, ensure};
 
@@ -37,8 +39,13 @@ impl Watch {
     /// If one names a tablet that was named before.
     pub fn minted(&mut self, records: &[Record]) -> Verdict {
         for record in records {
-            if let Record::Installed { group, tablet, .. } = record {
-                let is_new = self.prefixes.insert(tablet.prefix);
+            if let Record::Installed { group, tablet, state, .. } = record {
+                let state = PartitionState::decode(state);
+                let is_split_off = state.is_ok_and(|state| {
+                    state.origin.is_some()
+                        && state.applied == PartitionState::founding(vec![]).applied
+                });
+                let is_new = self.prefixes.insert(tablet.prefix) || is_split_off;
                 ensure(is_new, NAME, || format!("{group} gets {tablet} for the second time"))?;
             }
         }

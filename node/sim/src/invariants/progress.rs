@@ -44,9 +44,11 @@ pub fn refused(what: &str) -> Violation {
 /// If one is.
 pub fn hold(picture: &Published) -> Verdict {
     ensure(picture.ready, NAME, || "the node is not ready".to_owned())?;
-    let changes = picture.catalog.partitions().filter(|partition| partition.change.is_some());
+    let changes = picture.catalog.partitions().filter(|it| it.is_changing() || it.waits_for_parent);
     let changes: Vec<_> = changes.map(|partition| partition.id).collect();
-    ensure(changes.is_empty(), NAME, || format!("replicas of {changes:?} are still to change"))?;
+    ensure(changes.is_empty(), NAME, || {
+        format!("{changes:?} are still to change, or to be split")
+    })?;
     let away = picture.catalog.nodes().find(|node| node.away.is_some());
     ensure(away.is_none(), NAME, || format!("{away:?} is still taken to be away"))?;
     let due = picture.catalog.due(ChangeLimits { per_node: NonZeroUsize::MIN });

@@ -43,6 +43,10 @@ impl Process {
                         watch.applied(*partition, *index)?;
                     }
                 }
+                Applied::Split { .. } => {
+                    self.splits += 1;
+                    self.persist_due = true;
+                }
                 Applied::Behind { .. } => self.fell_behind += 1,
                 Applied::Closed { .. } | Applied::CaughtUp { .. } => {}
             }
@@ -106,8 +110,15 @@ impl Process {
     }
 
     pub(super) fn run_sweep(&mut self) -> Result<(), Death> {
-        let Some(tablets) = self.sweeps.pop_front() else { return Ok(()) };
+        let Some((tablets, parts)) = self.sweeps.pop_front() else { return Ok(()) };
         self.reach(Moment::BeforeDrop)?;
+        for part in parts {
+            let left = part.step(&self.engine).map_err(|error| failed("clear a tablet", &error))?;
+            self.sweeps.extend(left.map(|left| (Vec::new(), vec![left])));
+        }
+        for (_, parts) in &mut self.sweeps {
+            parts.retain(|part| !tablets.contains(&part.tablet()));
+        }
         self.engine.drop_tablets(&tablets).map_err(|error| failed("drop tablets", &error))?;
         self.reach(Moment::AfterDrop)
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use stator_coordinator::indexes;
+use stator_coordinator::{indexes, splits};
 use stator_model::TableId;
 use stator_replica::{ReplicaHandle, feed};
 
@@ -11,8 +11,8 @@ use crate::flight::{OwnTask, Purpose};
 use crate::process::Process;
 
 impl World<'_> {
-    /// Sees to it that each partition that is led here feeds each of its indexes.
-    pub(super) fn feed_all(&mut self, at: usize) {
+    /// Sees to it that each partition that is led here feeds each of its indexes, and is split as planned.
+    pub(super) fn follow_picture(&mut self, at: usize) {
         let Some(node) = self.nodes.get_mut(at) else { return };
         let Some(process) = &node.process else { return };
         let mut wanted = indexes::to_feed(&process.picture);
@@ -22,6 +22,11 @@ impl World<'_> {
             let purpose = Purpose::Feed(handle.partition(), index);
             if node.own.iter().all(|own| own.purpose != purpose) {
                 node.own.push(OwnTask::feed(Arc::clone(&process.around), handle, index));
+            }
+        }
+        for parent in splits::to_split(&process.picture) {
+            if node.own.iter().all(|own| own.purpose != Purpose::Split(parent.partition())) {
+                node.own.push(OwnTask::split(Arc::clone(&process.around), parent));
             }
         }
     }

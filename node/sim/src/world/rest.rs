@@ -277,12 +277,11 @@ impl World<'_> {
     }
 
     fn check_at_rest(&mut self) -> Verdict {
-        let forgotten = self.forgotten();
+        change_log::hold(&self.sites(), self.forgotten())?;
         for node in &self.nodes {
             let Some(process) = &node.process else { continue };
             statistics::hold(node.id, &process.picture, &node.engine)?;
             local_indexes::hold(&process.picture, &node.engine)?;
-            change_log::hold(&process.picture, &node.engine, forgotten)?;
             expiry::hold(&process.picture, &node.engine, node.now(self.time).wall)?;
             garbage::hold(node.id, &process.picture, &node.engine)?;
             let (kept, files) = (process.kept_bytes(), node.log_bytes());

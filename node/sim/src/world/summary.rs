@@ -35,6 +35,8 @@ pub struct Summary {
     pub skipped: u64,
     /// Snapshots that were sent.
     pub snapshots: u64,
+    /// Splits that nodes applied.
+    pub splits: u64,
     /// Nodes that joined a cluster.
     pub joined: u64,
     /// How often a node was silent for so long that others were to take its place.

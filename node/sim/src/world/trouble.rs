@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use stator_admin::api::{Cancel, Command, Id, Move, NodeState, SetState};
+use stator_admin::api::{Cancel, Command, Id, Move, NodeState, SetState, Split};
 use stator_catalog::{Command as CatalogCommand, NodeCommand, NodeState as CatalogState};
 use stator_model::{NodeId, PartitionId};
 use stator_replica::{CatalogRequest, Event};
@@ -181,6 +181,20 @@ impl World<'_> {
             None => Command::Cancel(Cancel { partition, epoch }),
         };
         self.operate(command);
+    }
+
+    /// An operator has a partition split, by what some node shows.
+    pub(super) fn split(&mut self) {
+        let seen_at = self.random.place(self.nodes.len());
+        let process = self.nodes.get(seen_at).and_then(|node| node.process.as_ref());
+        let Some(catalog) = process.map(|process| Arc::clone(&process.picture.catalog)) else {
+            return;
+        };
+        let nth = self.random.place(catalog.partitions().count());
+        if let Some(seen) = catalog.partitions().nth(nth) {
+            let (partition, epoch) = (Id(seen.id), seen.epoch.get());
+            self.operate(Command::Split(Split { partition, epoch }));
+        }
     }
 
     /// An operator asks some node for this.

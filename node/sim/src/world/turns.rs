@@ -140,10 +140,13 @@ impl World<'_> {
         if has_changed && process.picture.ready && !was_ready {
             node.watch.ready(&process.picture)?;
             local_indexes::hold(&process.picture, &node.engine)?;
-            change_log::hold(&process.picture, &node.engine, forgotten)?;
+            change_log::hold(&[(node.id, &process.picture, &node.engine)], forgotten)?;
         }
         if has_peers {
             self.staleness.look(node.id, &process.picture, (self.time, now.running))?;
+        }
+        if has_changed {
+            change_log::children_record(&process.picture, &node.engine)?;
         }
         let post = std::mem::take(&mut process.post);
         let streams = std::mem::take(&mut process.streams);
@@ -154,7 +157,7 @@ impl World<'_> {
         post.into_iter().try_for_each(|envelope| self.post(at, envelope))?;
         streams.into_iter().for_each(|(to, pieces)| self.stream(at, to, pieces));
         if has_changed || actor == Actor::Upkeep {
-            self.feed_all(at);
+            self.follow_picture(at);
         }
         // There is no end to it by itself: see `expire_everything`.
         if actor == Actor::Upkeep && !self.is_calm {

@@ -29,10 +29,11 @@ fn clusters_find_nothing() {
     let minutes = begun.elapsed().as_secs_f64() / 60.0;
     let hours = std::time::Duration::from_millis(total.millis).as_secs_f64() / 3600.0;
     println!(
-        "evidence: simulated clusters seeds={seeds} steps={} answered={} followed={} unknown={} refused={} \
+        "evidence: simulated clusters seeds={seeds} splits={} answered={} steps={} followed={} unknown={} refused={} \
          undecided={} terms={} snapshots={} joined={} away={} expired={} entries={} held_up={} simulated_hours={hours:.1} hours_a_minute={:.1} violations=0",
-        total.steps,
+        total.splits,
         total.answered,
+        total.steps,
         total.followed,
         total.unknown,
         total.refused,
@@ -54,7 +55,7 @@ fn assert_busy(cases: u64, total: &Summary) {
     assert!(total.answered > cases * 20, "{total:#?}");
     assert!(total.followed > cases, "{total:#?}");
     assert!(total.terms > cases * 3 && total.snapshots > cases / 5, "{total:#?}");
-    assert!(total.joined > cases / 10, "{total:#?}");
+    assert!(total.joined > cases / 10 && total.splits > cases / 2, "{total:#?}");
     assert!(total.away > cases / 10 && total.expired > cases / 5, "{total:#?}");
     assert!(total.entries > cases && total.held_up > cases / 50, "{total:#?}");
     // Clients that hang up leave writes of which nothing is known: some items have more orders than can be tried.

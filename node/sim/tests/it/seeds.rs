@@ -27,6 +27,7 @@ fn add(sum: &mut Summary, one: &Summary) {
     sum.skipped += one.skipped;
     sum.fell_behind += one.fell_behind;
     sum.expired += one.expired;
+    sum.splits += one.splits;
     sum.entries += one.entries;
     sum.terms += one.terms;
     sum.away += one.away;

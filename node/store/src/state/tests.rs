@@ -19,7 +19,9 @@ fn full() -> PartitionState {
         table: Some(TableId::from_bytes([9; 16])),
         description_version: DescriptionVersion::new(7),
         highest: Timestamp::from_bits(8),
-        parent: Some(PartitionId::new(0)),
+        origin: Some(Origin { parent: PartitionId::new(0), at: Timestamp::ZERO }),
+        last_split: None,
+        next: None,
         items: 9,
         bytes: 10,
         local_indexes: vec![
@@ -71,6 +73,22 @@ fn the_bytes_of_a_state_never_change() {
     let listened = [&indexed[..], &shard.concat()].concat();
     assert_eq!(full().encode(), listened);
     assert_eq!(PartitionState::decode(&listened), Ok(full()));
+    let (index, term, at) = (LogIndex::new(18), Term::new(19), Timestamp::from_bits(20));
+    let split = PartitionState {
+        origin: Some(Origin { parent: PartitionId::new(0), at: Timestamp::from_bits(17) }),
+        last_split: Some(LastSplit { index, term, at }),
+        next: Some(PartitionId::new(21)),
+        ..full()
+    };
+    let of_split = [
+        &listened[..],
+        &[0x79, 17, 0, 0, 0, 0, 0, 0, 0], // when it was split off
+        &[0x82, 1, 13, 8, 18, 16, 19],    // its last split: index, term
+        &[0x19, 20, 0, 0, 0, 0, 0, 0, 0], // timestamp
+        &[0x88, 1, 21],                   // the next partition
+    ];
+    assert_eq!(split.encode(), of_split.concat());
+    assert_eq!(PartitionState::decode(&of_split.concat()), Ok(split));
     // What was written before there were streams, and before there were indexes.
     let before = PartitionState { shard: None, ..full() };
     assert_eq!(before.encode(), indexed);
@@ -145,7 +163,10 @@ fn states() -> impl Strategy<Value = PartitionState> {
                 table,
                 description_version: DescriptionVersion::new(version),
                 highest: Timestamp::from_bits(highest),
-                parent,
+                origin: parent
+                    .map(|parent| Origin { parent, at: Timestamp::from_bits(highest / 2) }),
+                last_split: None,
+                next: parent,
                 items,
                 bytes: size,
                 local_indexes,

@@ -69,7 +69,7 @@ impl ChangeLog {
 
     pub(super) fn shards(&self, partition: PartitionId) -> Shards {
         let shards = self.shards.get(&partition).cloned().unwrap_or_default();
-        Shards { shards, highest: self.highest, trimmed: Timestamp::ZERO }
+        Shards { shards, highest: self.highest, ..Shards::default() }
     }
 
     pub(super) fn walk(&self, walk: &ChangeWalk) -> Option<Changes> {

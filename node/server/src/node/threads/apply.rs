@@ -70,8 +70,12 @@ impl ApplyLoop {
                     self.replica.throttled(match &applied {
                         Applied::Behind { .. } => 1,
                         Applied::CaughtUp { .. } => -1,
-                        Applied::UpTo { .. } | Applied::Closed { .. } => 0,
+                        Applied::UpTo { .. } | Applied::Closed { .. } | Applied::Split { .. } => 0,
                     });
+                    if let Applied::Split { .. } = applied {
+                        // Writes wait for that.
+                        let _ = self.persist.send(());
+                    }
                     let _ = self.core.send(Event::Applied(applied));
                 }
                 round.committed

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-use stator_model::TabletId;
 use stator_replica::{ApplyTask, Core, Event, LogTask, Now, Output, SnapshotOrder, TICK};
 
 use super::mail::{Complaints, Held, Outgoing};
+use super::sweep::Unused;
 use super::{Picture, Space, fail_stop};
 use crate::clock;
 use crate::metrics::ReplicaMetrics;
@@ -33,7 +33,7 @@ pub(super) struct CoreLoop {
 pub(super) struct Queues {
     pub(super) log: Sender<LogTask>,
     pub(super) apply: Sender<Vec<ApplyTask>>,
-    pub(super) sweep: mpsc::Sender<Vec<TabletId>>,
+    pub(super) sweep: mpsc::Sender<Unused>,
     pub(super) snapshots: mpsc::Sender<Vec<SnapshotOrder>>,
     pub(super) peers: Outgoing,
     /// Gets one message when the log is replayed, and is dropped then.
@@ -116,8 +116,8 @@ impl Queues {
         if !output.apply.is_empty() {
             let _ = self.apply.send(output.apply);
         }
-        if !output.drop.is_empty() {
-            let _ = self.sweep.send(output.drop);
+        if !output.drop.is_empty() || !output.clear.is_empty() {
+            let _ = self.sweep.send(Unused { tablets: output.drop, parts: output.clear });
         }
         if !output.snapshots.is_empty() {
             let _ = self.snapshots.send(output.snapshots);

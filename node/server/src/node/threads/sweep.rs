@@ -1,10 +1,11 @@
-//! The thread that drops tablets without a replica.
+//! The thread that drops tablets without a replica, and clears what replicas have left in tablets of others.
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 
 use stator_model::TabletId;
+use stator_replica::Clearing;
 use stator_store::Engine;
 
 use super::{describe, fail_stop};
@@ -17,23 +18,48 @@ const RECLAIM_AFTER: Duration = Duration::from_secs(60);
 /// How often it is looked whether that is due.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
 
+/// The pause between two steps of clearing: they share the store with the writes of clients.
+const CLEAR_EVERY: Duration = Duration::from_millis(10);
+
+/// What the core does not need any more.
+#[derive(Default)]
+pub(super) struct Unused {
+    pub(super) tablets: Vec<TabletId>,
+    /// What partitions have left in tablets that others go on using.
+    pub(super) parts: Vec<Clearing>,
+}
+
+impl Unused {
+    fn extend(&mut self, more: Self) {
+        self.tablets.extend(more.tablets);
+        self.parts.extend(more.parts);
+    }
+}
+
 /// See the module.
 pub(super) struct SweepLoop {
     pub(super) engine: Arc<dyn Engine>,
-    /// Tablets that the core names.
-    pub(super) inbox: Receiver<Vec<TabletId>>,
+    pub(super) inbox: Receiver<Unused>,
 }
 
 impl SweepLoop {
     /// Runs until the core has ended.
     pub(super) fn run(self) {
         let (mut left, mut reclaimed, mut dropped) = (0, clock::running(), Duration::ZERO);
+        let mut unused = Unused::default();
         loop {
-            let swept = match self.inbox.recv_timeout(LOOK_EVERY) {
-                Ok(mut tablets) => {
-                    self.gather(&mut tablets, dropped + DROP_EVERY);
+            let pause = if unused.parts.is_empty() { LOOK_EVERY } else { CLEAR_EVERY };
+            let swept = match self.inbox.recv_timeout(pause) {
+                Ok(more) => {
+                    unused.extend(more);
+                    self.gather(&mut unused, dropped + DROP_EVERY);
                     dropped = clock::running();
-                    self.engine.drop_tablets(&tablets).map(|()| tablets.len())
+                    let tablets = std::mem::take(&mut unused.tablets);
+                    unused.parts.retain(|part| !tablets.contains(&part.tablet()));
+                    self.engine.drop_tablets(&tablets).map(|()| left.max(tablets.len()))
+                }
+                Err(RecvTimeoutError::Timeout) if !unused.parts.is_empty() => {
+                    self.clear(&mut unused.parts).map(|()| left)
                 }
                 Err(RecvTimeoutError::Timeout) => {
                     let is_due = left > 0 && clock::running() >= reclaimed + RECLAIM_AFTER;
@@ -58,12 +84,22 @@ impl SweepLoop {
         }
     }
 
+    /// Takes one step, unless the keyspace is behind: a write to it would hold up all others.
+    fn clear(&self, parts: &mut Vec<Clearing>) -> stator_store::Result<()> {
+        if let Some(part) =
+            parts.pop_if(|it| !self.engine.pressure(it.tablet().keyspace).should_skip())
+        {
+            parts.extend(part.step(&*self.engine)?);
+        }
+        Ok(())
+    }
+
     /// Adds what is to be dropped by then.
-    fn gather(&self, tablets: &mut Vec<TabletId>, until: Duration) {
+    fn gather(&self, unused: &mut Unused, until: Duration) {
         while let Some(left) = until.checked_sub(clock::running())
             && let Ok(more) = self.inbox.recv_timeout(left)
         {
-            tablets.extend(more);
+            unused.extend(more);
         }
     }
 }

@@ -1,0 +1,53 @@
+//! The partitions of a cluster, as an operator sees and splits them.
+
+use std::time::Duration;
+
+use serde_json::Value;
+
+use crate::cluster::Cluster;
+use crate::wait::eventually;
+
+const LIMIT: Duration = Duration::from_secs(120);
+
+/// The partitions of a table, or of `table/index`, in what `stator-node admin partitions` has printed.
+pub fn of_table(printed: &Value, table: &str) -> Vec<Value> {
+    let all = printed.get("partitions").and_then(Value::as_array).into_iter().flatten();
+    all.filter(|it| it.get("table").is_some_and(|name| name == table)).cloned().collect()
+}
+
+/// The `bytes`, `readUnits` or `writeUnits` of a partition.
+pub fn usage(partition: &Value, of: &str) -> u64 {
+    partition.get("usage").and_then(|usage| usage.get(of)?.as_u64()).unwrap_or(0)
+}
+
+impl Cluster {
+    /// The partitions of a table, as the first member knows them.
+    pub async fn partitions(&self, table: &str) -> Vec<Value> {
+        of_table(&self.admin(0, "partitions").await, table)
+    }
+
+    /// Has the largest partition of a table split, and does not wait for that.
+    ///
+    /// # Panics
+    /// If it is refused for too long.
+    pub async fn begin_split(&self, table: &str) {
+        eventually("a split to be planned", LIMIT, async || {
+            let largest =
+                self.partitions(table).await.into_iter().max_by_key(|it| usage(it, "bytes"))?;
+            let id = largest.get("id")?.as_str()?;
+            self.try_admin(0, &format!("split {id}")).await.ok()
+        })
+        .await;
+    }
+
+    /// Waits until a table has at least so many partitions, and returns them.
+    ///
+    /// # Panics
+    /// If that takes too long.
+    pub async fn until_partitions(&self, table: &str, count: usize) -> Vec<Value> {
+        eventually(&format!("{table} to have {count} partitions"), LIMIT, async || {
+            Some(self.partitions(table).await).filter(|all| all.len() >= count)
+        })
+        .await
+    }
+}

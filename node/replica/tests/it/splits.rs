@@ -1,0 +1,132 @@
+//! Splits that some nodes miss.
+
+use std::sync::Arc;
+
+use stator_catalog::{Command, SplitCommand};
+use stator_model::{Epoch, KeyRange, PartitionId};
+use stator_replica::split::{Distribution, prepare};
+use stator_replica::{Event, read_item};
+use stator_store::Engine;
+
+use crate::rig::is_done;
+use crate::trio::{Member, Trio};
+
+const PARENT: PartitionId = PartitionId::new(1);
+const CHILD: PartitionId = PartitionId::new(2);
+const ITEMS: usize = 16;
+
+fn with_items() -> Trio {
+    let mut trio = Trio::with_table();
+    let (leader, _) = trio.roles();
+    for n in 0..ITEMS {
+        let answer = trio.members[leader].put(&format!("k{n}"), "1");
+        trio.run();
+        assert!(is_done(&answer));
+    }
+    trio
+}
+
+fn plan() -> Command {
+    let border = KeyRange::ALL.middle().unwrap();
+    Command::Split(SplitCommand::Begin { partition: PARENT, epoch: Epoch::new(1), border })
+}
+
+/// Has the leader propose the split, whether its catalog has the plan or not.
+fn cut(leader: &mut Member) {
+    let border = KeyRange::ALL.middle().unwrap();
+    let handle = leader.handle("tab");
+    let share = Distribution::read(&*leader.engine, &handle).unwrap().share_from(&border);
+    let table = Arc::clone(leader.picture.as_ref().unwrap().catalog.table_by_name("tab").unwrap());
+    let planned = stator_catalog::PlannedSplit { border, child: CHILD };
+    let request = prepare(&*leader.engine, &handle, &table, (planned, share)).unwrap();
+    leader.core.step(Event::Split(Box::new(request)));
+}
+
+/// Lets time pass and stores be synced, until a node has both halves, led, and all items.
+fn until_whole(trio: &mut Trio, at: usize) {
+    let is_whole = |member: &Member| {
+        let Some(picture) = &member.picture else { return false };
+        let has = |n| {
+            let command = member.put_command(&format!("k{n}"), "");
+            let partition = picture.catalog.locate(command.table(), command.location())?;
+            let handle =
+                picture.replicas.get(&partition.id).filter(|it| it.range() == partition.range)?;
+            handle.leader().and(read_item(&*member.engine, handle, command.location()).unwrap())
+        };
+        picture.catalog.partition(CHILD).is_some() && (0..ITEMS).all(|n| has(n).is_some())
+    };
+    for _ in 0..2_000 {
+        trio.tick();
+        for member in trio.members.iter_mut().filter(|member| !member.is_stopped) {
+            let applied = member.picture.as_ref().map(|it| it.applied()).unwrap_or_default();
+            member.engine.persist().unwrap();
+            member.core.step(Event::Durable(applied));
+        }
+        if is_whole(&trio.members[at]) {
+            return;
+        }
+    }
+    panic!("node {at} does not get both halves");
+}
+
+/// Writes more to the parent than is kept for a slow follower.
+fn outrun(trio: &mut Trio, leader: usize) {
+    for n in 0..400 {
+        let command = trio.members[leader].put_command(&format!("more{n}"), &"x".repeat(2_000));
+        if trio.members[leader].handle("tab").contains(command.location()) {
+            let answer = trio.members[leader].submit(command);
+            trio.run();
+            assert!(is_done(&answer));
+        }
+    }
+}
+
+#[test]
+fn a_replica_that_acknowledged_a_split_keeps_the_child_although_it_gets_a_snapshot() {
+    let mut trio = with_items();
+    let (leader, [near, far]) = trio.roles();
+    trio.decide(plan());
+    trio.run();
+    trio.members[far].is_stopped = true;
+    outrun(&mut trio, leader);
+    // One follower has the split in its log, and never learns that it is committed.
+    cut(&mut trio.members[leader]);
+    for at in [leader, near] {
+        trio.flush(at);
+        while trio.sync(at) {}
+        trio.deliver_all();
+    }
+    let is_cut = |trio: &Trio, at: usize| trio.members[at].handle("tab").range() != KeyRange::ALL;
+    trio.members[near].is_stopped = true;
+    trio.run();
+    assert!(is_cut(&trio, leader) && !is_cut(&trio, near));
+    // Both followers are sent the parent without the child.
+    trio.members[far].is_stopped = false;
+    trio.until("the other one has a snapshot", |trio| is_cut(trio, far));
+    outrun(&mut trio, leader);
+    trio.members[near].is_stopped = false;
+    trio.until("the first one knows of the split", |trio| is_cut(trio, near));
+    trio.members[leader].is_stopped = true;
+    until_whole(&mut trio, far);
+}
+
+#[test]
+fn one_that_is_left_has_both_halves_whatever_it_knows_of_a_split() {
+    let done = Command::Split(SplitCommand::Done { partition: PARENT, epoch: Epoch::new(1) });
+    for (decided, is_cut) in [(0, true), (1, true), (2, true), (2, false)] {
+        let mut trio = with_items();
+        let (leader, [left, _]) = trio.roles();
+        for command in [plan(), done.clone()].into_iter().take(decided) {
+            trio.decide(command);
+            trio.run();
+        }
+        if is_cut {
+            cut(&mut trio.members[leader]);
+            trio.run();
+        }
+        println!("the catalog has {decided} decisions, and the replica is cut: {is_cut}");
+        trio.survivor(left).go_on_without(&crate::recover::others(left)).unwrap();
+        trio.power_loss(left, 1);
+        until_whole(&mut trio, left);
+    }
+}
