@@ -23,3 +23,4 @@ pub mod site;
 pub mod tap;
 pub mod turns;
 pub mod wait;
+pub mod writers;

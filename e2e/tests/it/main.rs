@@ -26,6 +26,7 @@ mod power_loss;
 mod random_operations;
 mod released;
 mod rolling_restart;
+mod splits;
 mod streams;
 mod suites;
 mod table_settings;

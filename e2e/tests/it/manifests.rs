@@ -349,9 +349,6 @@ async fn another_key_is_refused_for_that_table_alone() {
     let schema = describe(&client, "one").await;
     assert_eq!(schema.key_schema()[0].attribute_name(), "pk");
 
-    let least = ["billingMode: PAY_PER_REQUEST", "partitioning: {minPartitions: 2}"];
-    place.save("tables.yaml", format!("{}---\n{others}", table("one", "pk:S", &least)));
-    place.logged(0, &["ERROR", "table=\"one\"", "tables.yaml:1", "has 1 partitions"]).await;
     let renamed = on_demand("one") + "  tableName: uno\n";
     place.save("tables.yaml", format!("{renamed}---\n{others}"));
     place.logged(0, &["ERROR", "table=\"uno\"", "spec.tableName was \"one\""]).await;

@@ -24,7 +24,7 @@ async fn address(node: &mut Node, line: &str) -> SocketAddr {
 }
 
 /// A client of each node, and where the first answers operators.
-async fn clients(node: &mut Node) -> (Vec<Client>, SocketAddr) {
+pub(crate) async fn clients(node: &mut Node) -> (Vec<Client>, SocketAddr) {
     assert!(node.line().await.starts_with("data "));
     let admin = address(node, "admin").await;
     let mut all = vec![node.address()];

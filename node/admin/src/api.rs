@@ -221,6 +221,21 @@ pub struct Partition {
     pub split: Option<Id<PartitionId>>,
     /// The node whose replica leads, if that is known to the node that answers.
     pub leader: Option<Id<NodeId>>,
+    /// What it holds and serves, if a node with a replica has answered.
+    #[serde(default)]
+    pub usage: Option<Usage>,
+}
+
+/// What a partition holds, and what all its replicas served in the last five seconds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Usage {
+    /// Bytes of its items. After a split they are an estimate.
+    pub bytes: u64,
+    /// Read units a second.
+    pub read_units: u64,
+    /// Write units a second.
+    pub write_units: u64,
 }
 
 /// A change of a partition's replicas that is under way.

@@ -104,6 +104,7 @@ impl TableSpec {
                 violations.add(format!("spec.sseSpecification.{field}"), problem);
                 Encryption::Default
             }),
+            max_partition_bytes: self.partitioning.as_ref().and_then(|it| it.max_bytes(violations)),
             ..TableSettings::default()
         }
     }
@@ -290,12 +291,38 @@ pub struct Tag {
 }
 
 /// How a table is cut into partitions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Partitioning {
-    /// The table begins with so many partitions and never has fewer.
+    /// The table begins with so many partitions. If it has fewer, they are split until it has so many. Partitions never merge.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(range(min = 1, max = 1024)))]
     pub min_partitions: Option<i64>,
+    /// A partition of the table or of a global index is split when its items have more bytes than this, such as `512Mi`. `10Gi` if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(
+        feature = "schema",
+        schemars(length(max = 8), regex(pattern = r"^[1-9][0-9]{0,5}[MG]i?$"))
+    )]
+    pub max_partition_bytes: Option<String>,
+}
+
+impl Partitioning {
+    fn max_bytes(&self, violations: &mut Violations) -> Option<u64> {
+        const UNITS: [(&str, u64); 4] =
+            [("Mi", 1 << 20), ("Gi", 1 << 30), ("M", 1_000_000), ("G", 1_000_000_000)];
+        let text = self.max_partition_bytes.as_deref()?;
+        let bytes = UNITS.iter().find_map(|(suffix, unit)| {
+            let digits = text
+                .strip_suffix(suffix)
+                .filter(|it| it.len() <= 6 && !it.starts_with(['0', '+']))?;
+            Some(digits.parse::<u64>().ok()? * unit)
+        });
+        if bytes.is_none() {
+            let problem = "is a whole number from 1 to 999999 with Mi, Gi, M or G, such as 10Gi";
+            violations.add("spec.partitioning.maxPartitionBytes", problem);
+        }
+        bytes
+    }
 }

@@ -73,7 +73,7 @@ impl TableSpec {
         let definition = draft.check().map_err(|found| {
             found.into_iter().for_each(|fault| faults::add(&mut violations, &draft, fault));
         });
-        let min_partitions = min_partitions(&mut violations, self.partitioning);
+        let min_partitions = min_partitions(&mut violations, self.partitioning.as_ref());
         match (definition, violations.into_list()) {
             (Ok(definition), violations) if violations.is_empty() => {
                 Ok(DeclaredTable { name: name.to_owned(), definition, min_partitions })
@@ -226,7 +226,7 @@ fn check_attribute_name(violations: &mut Violations, path: String, what: &str, n
 
 fn min_partitions(
     violations: &mut Violations,
-    partitioning: Option<Partitioning>,
+    partitioning: Option<&Partitioning>,
 ) -> Option<NonZeroU32> {
     let count = partitioning?.min_partitions?;
     let valid = u32::try_from(count).ok().filter(|count| *count <= MOST_MIN_PARTITIONS);

@@ -5,26 +5,10 @@ use std::num::NonZeroU32;
 
 use stator_admin::{DeclaredTable, MOST_MIN_PARTITIONS};
 use stator_catalog::{Command, INITIAL_PARTITIONS, NewTable};
-use stator_model::{TableDescription, TableOwner, TableUpdate};
+use stator_model::{Mismatch, TableDescription, TableOwner, TableUpdate};
 
 /// No table may ask for more than the catalog makes.
 const _: () = assert!(MOST_MIN_PARTITIONS == INITIAL_PARTITIONS);
-
-/// What cannot be changed of a table, and what to do.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Mismatch {
-    /// Something of its definition.
-    #[error(transparent)]
-    Definition(#[from] stator_model::Mismatch),
-    /// There are fewer partitions than the least.
-    #[error("it has {is} partitions and cannot be cut into {wanted} yet: lower minPartitions")]
-    Partitions {
-        /// The table's.
-        is: usize,
-        /// What is declared.
-        wanted: NonZeroU32,
-    },
-}
 
 /// The command that makes a table as it is declared, with so many partitions if it asks for none.
 pub fn new_table(
@@ -47,11 +31,9 @@ pub fn compare(
     table: &TableDescription,
     partitions: usize,
 ) -> Result<TableUpdate, Mismatch> {
-    let update = wanted.definition.update_of(table)?;
-    let too_few =
-        |least: &NonZeroU32| usize::try_from(least.get()).is_ok_and(|least| partitions < least);
-    match wanted.min_partitions.filter(too_few) {
-        Some(least) => Err(Mismatch::Partitions { is: partitions, wanted: least }),
-        None => Ok(update),
-    }
+    let mut update = wanted.definition.update_of(table)?;
+    let unmet = |least: Option<NonZeroU32>| least.filter(|it| partitions < it.get() as usize);
+    let (is, wanted) = (unmet(table.settings.min_partitions), unmet(wanted.min_partitions));
+    update.settings.min_partitions = (is != wanted).then_some(wanted);
+    Ok(update)
 }

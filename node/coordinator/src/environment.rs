@@ -13,6 +13,7 @@ use stator_replica::{Event, Published};
 use stator_store::Engine;
 
 use crate::shared::Shared;
+use crate::splits::SplitCause;
 
 /// One node, as the functions of this crate see it.
 ///
@@ -141,6 +142,8 @@ pub enum Question {
     Leave,
     /// To take what an index is fed.
     Feed,
+    /// What replicas hold and serve, one by one.
+    Loads,
 }
 
 /// There is no answer.
@@ -169,6 +172,15 @@ pub enum Noted {
         partition: PartitionId,
         /// The name of the table.
         table: String,
+    },
+    /// This node has had a partition split.
+    Split {
+        /// The partition.
+        partition: PartitionId,
+        /// The name of its table or index.
+        table: String,
+        /// Why.
+        cause: SplitCause,
     },
     /// A table is created, changed or let go as an object of Kubernetes asks for.
     TableFollows {

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use stator_model::{LogIndex, PartitionId};
-use stator_operation::ItemCommand;
+use stator_model::{ItemSize, LogIndex, PartitionId};
 use stator_operation::read::{Part, PartContent};
-use stator_protocol::ApiError;
+use stator_operation::{CapacityUnits, ItemCommand};
+use stator_protocol::{ApiError, ErrorCode};
 use stator_replica::{
     Answer, Event, NotDone, ProofRequest, ReadPoint, ReplicaHandle, WriteRequest, prefetch, read,
 };
@@ -15,7 +15,7 @@ use tokio::sync::oneshot;
 
 use crate::environment::within;
 use crate::known::oldest;
-use crate::{Environment, Noted};
+use crate::{Environment, Noted, loads};
 
 /// The replica of a partition here.
 pub fn replica(here: &impl Environment, partition: PartitionId) -> Option<Arc<ReplicaHandle>> {
@@ -57,6 +57,8 @@ pub(crate) async fn submit(
     let prefetched = prefetch(here.engine(), &handle, &command);
     let prefetched = readable(here, partition, prefetched)?;
     here.step().await;
+    let location = (!command.is_by_service()).then(|| command.location().clone());
+    let found = prefetched.item.as_ref().map_or(ItemSize(0), |item| item.size());
     let (answer, answered) = oneshot::channel();
     let request = WriteRequest {
         partition,
@@ -68,7 +70,11 @@ pub(crate) async fn submit(
     if !here.send(Event::Write(request)) {
         return Ok(Attempt::Unknown);
     }
-    Ok(match before(here, deadline, answered).await {
+    let answer = before(here, deadline, answered).await;
+    if let Some(location) = location {
+        loads::count_write(&handle, &location, units_of(answer.as_ref(), found));
+    }
+    Ok(match answer {
         Some(Answer::Done(reply)) => Attempt::Done(reply),
         Some(Answer::NotDone(reason, Some(command))) => match reason {
             NotDone::PrefetchTooOld => Attempt::ReadAgain(command),
@@ -81,6 +87,19 @@ pub(crate) async fn submit(
         },
         Some(Answer::NotDone(_, None)) | None => Attempt::Unknown,
     })
+}
+
+/// The units of a write that found an item of this size. A condition that fails costs what it takes to write that item.
+fn units_of(answer: Option<&Answer>, found: ItemSize) -> CapacityUnits {
+    match answer {
+        Some(Answer::Done(Ok(written))) => written.consumed().of_table(),
+        Some(Answer::Done(Err(error)))
+            if error.code() == ErrorCode::ConditionalCheckFailedException =>
+        {
+            CapacityUnits::of_write(found, found)
+        }
+        Some(Answer::Done(Err(_)) | Answer::NotDone(..)) | None => CapacityUnits::default(),
+    }
 }
 
 /// Reads a part from the store; `None` if the replica here may not answer.
@@ -109,6 +128,7 @@ pub(crate) async fn look_up(
     if !part.consistent && !handle.is_serving() {
         here.note(Noted::ReadAtFollower);
     }
+    loads::count_read(&handle, &part.place, part.units(&found));
     Ok(Some(found))
 }
 

@@ -16,7 +16,7 @@ use tokio::sync::oneshot;
 use crate::elsewhere::{self, learn};
 use crate::follower::{Follower, follow};
 use crate::here::replica;
-use crate::{DEADLINE, Environment, Known, Noted};
+use crate::{DEADLINE, Environment, Known, Noted, loads};
 
 /// How long a child waits for a newer catalog before it looks again anyway.
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
@@ -249,12 +249,18 @@ pub async fn take(here: &impl Environment, feed: Feed) -> Taken {
     let (answer, answered) = oneshot::channel();
     let responder = Box::new(move |taken| _ = answer.send(taken));
     let partition = handle.partition();
+    let units = found.units(&feed);
     let request = FeedRequest { partition, feed, found, responder };
     if !here.send(Event::Feed(request)) {
         return Taken::No(None);
     }
     match answered.await {
-        Ok(Ok(())) => Taken::Yes,
+        Ok(Ok(())) => {
+            units
+                .iter()
+                .for_each(|(location, units)| loads::count_write(&handle, location, *units));
+            Taken::Yes
+        }
         Ok(Err(NotDone::NotLeader(_))) => leader(),
         Ok(Err(
             NotDone::Stale

@@ -25,6 +25,7 @@ pub mod indexes;
 pub mod items;
 mod known;
 mod leader;
+pub mod loads;
 pub mod operators;
 pub mod serve;
 mod shared;

@@ -18,6 +18,10 @@ use stator_replica::{Event, Published, ReplicaHandle, feed};
 use crate::operators::{Order, operate};
 use crate::{Environment, indexes};
 
+mod due;
+
+pub use self::due::{SplitCause, watch};
+
 /// How long a step has to show before it is taken again.
 const AGAIN_AFTER: Duration = Duration::from_millis(100);
 const UNREADABLE: &str = "a partition cannot be read for its split";

@@ -358,12 +358,16 @@ impl KeyRange {
         Self { start: bound(hash), end: hash.checked_add(1).map(bound) }
     }
 
+    /// How many hashes lie between its ends.
+    pub fn hashes(&self) -> u128 {
+        let end = self.end.as_deref().map_or(1 << 64, |end| u128::from(hash_at(end)));
+        end.saturating_sub(hash_at(&self.start).into())
+    }
+
     /// The hash that halves the range, as the first location behind it; `None` if no hash lies inside. All items of one partition key stay on
     /// one side of it.
     pub fn middle(&self) -> Option<Bytes> {
-        let first = u128::from(hash_at(&self.start));
-        let end = self.end.as_deref().map_or(1 << 64, |end| u128::from(hash_at(end)));
-        let middle = u64::try_from(first.midpoint(end)).ok()?;
+        let middle = hash_at(&self.start) + u64::try_from(self.hashes() / 2).ok()?;
         Some(Bytes::copy_from_slice(&middle.to_be_bytes()))
             .filter(|middle| self.cut(middle).is_some())
     }

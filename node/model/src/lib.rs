@@ -44,7 +44,8 @@ pub mod set;
 pub mod settings;
 pub mod stream;
 pub mod table;
-pub mod time;
+pub mod throughput;
+mod time;
 pub mod time_to_live;
 pub mod update;
 pub mod value;
@@ -72,6 +73,7 @@ pub use stream::{STREAM_KEPT_MILLIS, STREAM_RETENTION_MILLIS, Shard, Stream, Str
 pub use table::{
     Billing, KeyAttribute, KeyError, KeySchema, KeyType, TableDescription, TableOwner, TableStatus,
 };
+pub use throughput::Access;
 pub use time::{Civil, Timestamp, UnixMillis};
 pub use time_to_live::{Expiry, TimeToLive};
 pub use update::{

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::num::NonZeroU32;
 use std::sync::Arc;
 
 use crate::{OnDemandUpdate, TagUpdate};
@@ -21,6 +22,10 @@ pub struct TableSettings {
     pub encryption: Encryption,
     /// Its tags.
     pub tags: Tags,
+    /// A partition with more bytes is split; `None` for the default.
+    pub max_partition_bytes: Option<u64>,
+    /// Partitions are split until there are so many. Set only if the table had fewer than its owner declared.
+    pub min_partitions: Option<NonZeroU32>,
 }
 
 /// An update of [`TableSettings`]: `None` and `Keep` leave a setting as it is.
@@ -36,6 +41,10 @@ pub struct SettingsUpdate {
     pub encryption: Option<Encryption>,
     /// Its tags.
     pub tags: TagUpdate,
+    /// The size at which its partitions are split.
+    pub max_partition_bytes: Option<Option<u64>>,
+    /// How many partitions it is to get.
+    pub min_partitions: Option<Option<NonZeroU32>>,
 }
 
 impl TableSettings {
@@ -53,6 +62,8 @@ impl TableSettings {
                 None => self.encryption.clone(),
             },
             tags: update.tags.applied_to(&self.tags),
+            max_partition_bytes: update.max_partition_bytes.unwrap_or(self.max_partition_bytes),
+            min_partitions: update.min_partitions.unwrap_or(self.min_partitions),
         })
     }
 
@@ -66,6 +77,9 @@ impl TableSettings {
                 .unwrap_or_default(),
             encryption: differs(&self.encryption, &wanted.encryption),
             tags: differs(&self.tags, &wanted.tags).map(TagUpdate::Declared).unwrap_or_default(),
+            max_partition_bytes: differs(&self.max_partition_bytes, &wanted.max_partition_bytes),
+            // It depends on the partitions that there are.
+            min_partitions: None,
         }
     }
 }
@@ -107,7 +121,14 @@ impl fmt::Display for SettingsUpdate {
             Encryption::Kms { key: None } => "encryption under the managed key".to_owned(),
             Encryption::Kms { key: Some(key) } => format!("encryption under key {key}"),
         });
-        let all = [protection, class, caps, tags, encryption];
+        let size = self.max_partition_bytes.map(|most| match most {
+            Some(bytes) => format!("partitions of at most {bytes} bytes"),
+            None => "partitions of the default size".to_owned(),
+        });
+        let least = self
+            .min_partitions
+            .map(|least| format!("at least {} partitions", least.map_or(1, NonZeroU32::get)));
+        let all = [protection, class, caps, tags, encryption, size, least];
         f.write_str(&all.into_iter().flatten().collect::<Vec<_>>().join(", "))
     }
 }

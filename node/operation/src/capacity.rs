@@ -34,7 +34,7 @@ impl CapacityUnits {
     }
 
     /// How many half units.
-    pub(crate) const fn halves(self) -> u32 {
+    pub const fn halves(self) -> u32 {
         self.halves
     }
 
@@ -64,8 +64,15 @@ pub struct Consumed {
 impl Consumed {
     /// What was taken of the table and of all indexes.
     pub fn total(&self) -> CapacityUnits {
+        let mut total = self.of_table();
+        self.global.values().for_each(|&units| total += units);
+        total
+    }
+
+    /// What was taken of the table and of its local indexes, which share its units.
+    pub fn of_table(&self) -> CapacityUnits {
         let mut total = self.table;
-        self.local.values().chain(self.global.values()).for_each(|&units| total += units);
+        self.local.values().for_each(|&units| total += units);
         total
     }
 

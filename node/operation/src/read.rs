@@ -7,12 +7,14 @@ use std::sync::Arc;
 
 use stator_catalog::{Catalog, PartitionDescription};
 use stator_model::{
-    KeyRange, KeyType, LocalIndexId, Location, PartitionId, Shard, SharedItem, TableId, Timestamp,
+    ItemSize, KeyRange, KeyType, LocalIndexId, Location, PartitionId, Shard, SharedItem, TableId,
+    Timestamp,
 };
 use stator_protocol::ApiError;
 
 use crate::Reply;
 use crate::batch_get_item::BatchGetItem;
+use crate::capacity::CapacityUnits;
 use crate::get_item::GetItem;
 use crate::page::Page;
 use crate::streams::{DescribeStream, GetRecords, GetShardIterator};
@@ -252,6 +254,20 @@ impl Part {
             Place::Shards(partition) | Place::Changes(ChangeWalk { partition, .. }) => {
                 catalog.partition(*partition).filter(|found| found.table == self.table)
             }
+        }
+    }
+
+    /// The units that it takes to find this. Streams take none.
+    pub fn units(&self, found: &PartContent) -> CapacityUnits {
+        let of = |size| CapacityUnits::of_read(size, self.consistent);
+        match found {
+            PartContent::Item(item) => of(item.as_ref().map_or(ItemSize(0), |item| item.size())),
+            PartContent::Rows(Rows { rows, .. }) => {
+                let mut units = of(ItemSize(rows.iter().map(|row| row.item.size().0).sum()));
+                rows.iter().flat_map(|row| &row.behind).for_each(|item| units += of(item.size()));
+                units
+            }
+            PartContent::Shards(_) | PartContent::Changes(_) => CapacityUnits::default(),
         }
     }
 

@@ -11,9 +11,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use stator_model::{
-    DescriptionVersion, Filling, GlobalIndex, LogIndex, PartitionId, SharedItem, TableDescription,
-    TableId, TabletId, Timestamp, UnixMillis, planted, to_item,
+    DescriptionVersion, Filling, GlobalIndex, ItemSize, ItemView, Location, LogIndex, PartitionId,
+    SharedItem, TableDescription, TableId, TabletId, Timestamp, UnixMillis, is_same_item, planted,
+    to_item,
 };
+use stator_operation::CapacityUnits;
 use stator_operation::feed::{EntryChange, Feed};
 use stator_store::keys::{self, Key};
 use stator_store::state::PartitionState;
@@ -51,6 +53,25 @@ pub struct PrefetchedEntries {
     pub(crate) applied_until: Timestamp,
     /// The entries that there are, in the order of the changes.
     pub(crate) entries: Vec<Option<SharedItem>>,
+}
+
+impl PrefetchedEntries {
+    /// The write units of the changes in a feed, with their locations. Items that were there before the index cost nothing, and neither does an
+    /// entry that stays as it is.
+    pub fn units(&self, feed: &Feed) -> Vec<(Location, CapacityUnits)> {
+        let size = |entry: Option<&dyn ItemView>| entry.map_or(ItemSize(0), ItemView::size);
+        let units = feed.changes.iter().zip(&self.entries).filter_map(|(change, before)| {
+            change.at.filter(|at| *at > self.applied_until)?;
+            let before = before.as_deref().map(|entry| entry as &dyn ItemView);
+            let after = change.entry.as_deref().map(|entry| entry as &dyn ItemView);
+            let is_same =
+                before.zip(after).is_some_and(|(before, after)| is_same_item(before, after));
+            (!is_same).then(|| {
+                (change.location.clone(), CapacityUnits::of_write(size(before), size(after)))
+            })
+        });
+        units.collect()
+    }
 }
 
 /// How far an index is fed from a partition.

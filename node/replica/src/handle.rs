@@ -12,6 +12,7 @@ use std::sync::{Mutex, PoisonError, RwLock};
 use std::time::Duration;
 
 use bytes::Bytes;
+use stator_capacity::Meter;
 use stator_model::{
     KeyRange, Location, LogIndex, NodeId, PartitionId, TableDescription, TabletId, Timestamp,
     UnixMillis, planted,
@@ -49,6 +50,7 @@ pub struct ReplicaHandle {
     /// Records up to this timestamp are being deleted.
     forgotten: AtomicU64,
     waiting: Mutex<Vec<(LogIndex, Wake)>>,
+    meter: Meter,
 }
 
 /// The lease of a single voter.
@@ -95,6 +97,7 @@ impl ReplicaHandle {
             trimmed: AtomicU64::new(0),
             forgotten: AtomicU64::new(0),
             waiting: Mutex::new(Vec::new()),
+            meter: Meter::default(),
         }
     }
 
@@ -157,6 +160,16 @@ impl ReplicaHandle {
     /// Items here and their bytes by the service's rule, as of what is applied.
     pub fn statistics(&self) -> (u64, u64) {
         (self.items.load(Ordering::Relaxed), self.bytes.load(Ordering::Relaxed))
+    }
+
+    /// Bytes of its items. After a split they are an estimate.
+    pub fn bytes(&self) -> u64 {
+        self.bytes.load(Ordering::Relaxed).cast_signed().max(0).cast_unsigned()
+    }
+
+    /// What this replica serves.
+    pub fn meter(&self) -> &Meter {
+        &self.meter
     }
 
     /// What is here of local indexes, as of what is applied.

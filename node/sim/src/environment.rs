@@ -324,7 +324,10 @@ impl Environment for Surroundings {
             }
             Noted::Expired => inner.traces.about.expired += 1,
             Noted::ChangesOutdated(until) => inner.traces.outdated = Some(until),
-            Noted::IndexFed(_) | Noted::IndexRebuilt { .. } | Noted::TableFollows { .. } => {}
+            Noted::IndexFed(_)
+            | Noted::Split { .. }
+            | Noted::IndexRebuilt { .. }
+            | Noted::TableFollows { .. } => {}
         }
     }
 }

@@ -7,7 +7,7 @@ use stator_admin::api::Command;
 use stator_coordinator::items::Sent;
 use stator_coordinator::operators::{self, Order};
 use stator_coordinator::{
-    Environment as _, Question, expiry, held, indexes, items, serve, splits, tables, upkeep,
+    Environment as _, Question, expiry, held, indexes, items, loads, serve, splits, tables, upkeep,
 };
 use stator_model::{Expiry, NodeId, PartitionId, TableId};
 use stator_operation::{ItemWork, Operation, Reply, Request};
@@ -101,6 +101,7 @@ async fn serve(here: Arc<Surroundings>, from: NodeId, question: Question, bytes:
         Question::Control => serve::control(here, from, bytes).await.encode(),
         Question::Catalog => serve::catalog(here).await,
         Question::Held => held::answer(here, &bytes),
+        Question::Loads => loads::answer(here, &bytes),
         Question::Feed => serve::feed(here, from, bytes).await.encode(),
         Question::Operate => operators::serve(here, from, bytes).await.encode(),
         // Nodes join in another way (see `forming`), and do not announce their end.

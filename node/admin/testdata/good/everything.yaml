@@ -31,3 +31,4 @@ spec:
     value: ""
   partitioning:
     minPartitions: 1024
+    maxPartitionBytes: 512Mi

@@ -6,7 +6,7 @@ use stator_admin::api::{
     Addresses, Cancel, CatalogRole, Command, Counts, DeclareTable, Failure, Fate, Id, Index, Lead,
     Move, Node, NodeState, Nodes, Owner, Partition, Partitions, Prefer, RaiseLevel, Reason,
     Refused, ReleaseTable, Remove, ReplicaChange, SetState, Split, Status, Table, TableStatus,
-    Tables,
+    Tables, Usage,
 };
 use stator_model::{NodeId, PartitionId};
 
@@ -65,11 +65,12 @@ fn answers_are_this_json() {
         replicas: vec![node(1), node(2)],
         change: Some(ReplicaChange { add: Some(node(3)), remove: None }),
         split: Some(partition(9)),
+        usage: Some(Usage { bytes: 4, read_units: 5, write_units: 6 }),
         leader: Some(node(2)),
     };
     is(
         &Partitions { partitions: vec![described], more: false },
-        r#"{"partitions":[{"id":"p7","table":"tab","start":"","end":"80","epoch":8,"replicas":["n1","n2"],"change":{"add":"n3","remove":null},"split":"p9","leader":"n2"}],"more":false}"#,
+        r#"{"partitions":[{"id":"p7","table":"tab","start":"","end":"80","epoch":8,"replicas":["n1","n2"],"change":{"add":"n3","remove":null},"split":"p9","leader":"n2","usage":{"bytes":4,"readUnits":5,"writeUnits":6}}],"more":false}"#,
     );
 }
 

@@ -77,10 +77,21 @@ fn describe(manifest: &Manifest) -> String {
 }
 
 fn describe_settings(settings: &TableSettings) -> String {
-    let TableSettings { class, deletion_protection, on_demand, encryption, tags } = settings;
+    let TableSettings {
+        class,
+        deletion_protection,
+        on_demand,
+        encryption,
+        tags,
+        max_partition_bytes,
+        ..
+    } = settings;
     let mut settings = if *deletion_protection { ", protected" } else { "" }.to_owned();
     if let Encryption::Kms { key } = encryption {
         let _ = write!(settings, ", under the KMS key {}", key.as_deref().unwrap_or("managed"));
+    }
+    if let Some(bytes) = max_partition_bytes {
+        let _ = write!(settings, ", partitions of {bytes} bytes");
     }
     if *class != TableClass::Standard {
         let _ = write!(settings, ", {}", class.name());

@@ -61,10 +61,11 @@ async fn nodes(State(link): State<NodeLink>) -> Response {
 async fn partitions(State(link): State<NodeLink>, RawQuery(query): RawQuery) -> Response {
     // Its id is lower than those of all partitions of tables.
     let first = || Ok(PartitionId::CATALOG);
-    let page = after(query.as_deref(), "p1000")
-        .and_then(|after| after.map_or_else(first, partition))
-        .and_then(|after| node(&link).and_then(|node| node.partitions(after).ok_or_else(starting)));
-    answer(page)
+    let page = async {
+        let after = after(query.as_deref(), "p1000")?.map_or_else(first, partition)?;
+        node(&link)?.partitions(after).await.ok_or_else(starting)
+    };
+    answer(page.await)
 }
 
 async fn tables(State(link): State<NodeLink>, RawQuery(query): RawQuery) -> Response {

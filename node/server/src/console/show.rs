@@ -1,6 +1,8 @@
 //! Formats answers for people.
 
-use stator_admin::api::{Id, Node, NodeState, Owner, Partition, ReplicaChange, Status, Table};
+use stator_admin::api::{
+    Id, Node, NodeState, Owner, Partition, ReplicaChange, Status, Table, Usage,
+};
 use stator_model::{NodeId, UnixMillis};
 
 /// How many digits of a range's ends are printed: enough to distinguish the partitions of a table.
@@ -69,10 +71,15 @@ pub(super) fn nodes(nodes: &[Node], now: UnixMillis) -> String {
 }
 
 pub(super) fn partitions(partitions: &[Partition], nodes: &[Node]) -> String {
-    let head = ["ID", "TABLE", "FROM", "TO", "EPOCH", "LEADER", "REPLICAS", "CHANGE"];
+    let head = [
+        "ID", "TABLE", "FROM", "TO", "EPOCH", "LEADER", "REPLICAS", "CHANGE", "MIB", "READ/S",
+        "WRITE/S",
+    ];
     let mut rows = vec![head.map(str::to_owned).to_vec()];
     rows.extend(partitions.iter().map(|it| {
         let replicas: Vec<_> = it.replicas.iter().map(|node| name(nodes, *node)).collect();
+        let usage =
+            |of: fn(Usage) -> u64| it.usage.map_or_else(|| "-".to_owned(), |it| of(it).to_string());
         vec![
             it.id.to_string(),
             it.table.clone(),
@@ -86,6 +93,9 @@ pub(super) fn partitions(partitions: &[Partition], nodes: &[Node]) -> String {
                 (None, Some(child)) => format!("split: {child}"),
                 (None, None) => "-".to_owned(),
             },
+            usage(|it| it.bytes >> 20),
+            usage(|it| it.read_units),
+            usage(|it| it.write_units),
         ]
     }));
     table(rows)

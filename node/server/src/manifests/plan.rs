@@ -4,8 +4,8 @@ use std::collections::{HashMap, HashSet};
 
 use stator_admin::Manifest;
 use stator_catalog::Catalog;
-use stator_coordinator::declared::{Mismatch, compare};
-use stator_model::{TableDescription, TableOwner, TableStatus, TableUpdate};
+use stator_coordinator::declared::compare;
+use stator_model::{Mismatch, TableDescription, TableOwner, TableStatus, TableUpdate};
 
 #[cfg(test)]
 mod tests;

@@ -5,9 +5,12 @@ use std::time::Duration;
 
 use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
-use prometheus::{Histogram, IntCounter, IntGauge, IntGaugeVec, Opts, Registry};
+use prometheus::{
+    GaugeVec, Histogram, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
+};
 use stator_catalog::Catalog;
-use stator_replica::Published;
+use stator_coordinator::splits::SplitCause;
+use stator_replica::{Published, ReplicaHandle};
 
 use super::{DURATIONS, counter, gauge, histogram, signed};
 use crate::clock;
@@ -21,6 +24,7 @@ const TABLES: usize = 1_000;
 pub(crate) struct ReplicaMetrics {
     waiting: IntGauge,
     throttled: IntGauge,
+    splits: IntCounterVec,
     follower_reads: IntCounter,
     expired_items: IntCounter,
     index_delay: Histogram,
@@ -36,6 +40,7 @@ impl ReplicaMetrics {
                 "stator_replica_apply_waiting_bytes",
                 "Bytes of committed entries that wait to be applied to the store.",
             )?,
+            splits: splits(registry)?,
             throttled: gauge(
                 registry,
                 "stator_replica_throttled_keyspaces",
@@ -101,6 +106,11 @@ impl ReplicaMetrics {
         self.waiting.set(signed(bytes));
     }
 
+    /// This node has had a partition split.
+    pub(crate) fn split(&self, cause: SplitCause) {
+        self.splits.with_label_values(&[cause.name()]).inc();
+    }
+
     /// More keyspaces are throttled, or fewer if `more` is negative.
     pub(crate) fn throttled(&self, more: i64) {
         self.throttled.add(more);
@@ -127,6 +137,8 @@ struct Gauges {
     items: IntGaugeVec,
     bytes: IntGaugeVec,
     index_lag: IntGaugeVec,
+    partition_bytes: GaugeVec,
+    partition_load: GaugeVec,
 }
 
 impl Replicas {
@@ -135,7 +147,18 @@ impl Replicas {
         look: impl Fn() -> Arc<Published> + Send + Sync + 'static,
     ) -> prometheus::Result<Self> {
         let of_table = |name, help| IntGaugeVec::new(Opts::new(name, help), &["table"]);
+        let of_partition =
+            |name, help| GaugeVec::new(Opts::new(name, help), &["table", "partition"]);
         let gauges = Gauges {
+            partition_bytes: of_partition(
+                "stator_replica_partition_bytes",
+                "Bytes of the items in a partition, for the 50 largest replicas on this node.",
+            )?,
+            partition_load: of_partition(
+                "stator_replica_partition_load",
+                "Read units / 3,000 + write units / 1,000 that a replica serves in a second, for the \
+                 50 hottest on this node. Above 0.8 the partition is split, if that spreads the load.",
+            )?,
             partitions: IntGauge::new(
                 "stator_replica_partitions",
                 "Partitions with a replica on this node, including the catalog.",
@@ -187,9 +210,10 @@ impl Collector for Replicas {
 }
 
 impl Gauges {
-    fn all(&self) -> [&dyn Collector; 8] {
-        let Self { partitions, serving, asleep, lag, tables, items, bytes, index_lag } = self;
-        [partitions, serving, asleep, lag, tables, items, bytes, index_lag]
+    fn all(&self) -> [&dyn Collector; 10] {
+        let Self { partitions, serving, asleep, lag, tables, items, bytes, index_lag, .. } = self;
+        let (sizes, loads) = (&self.partition_bytes, &self.partition_load);
+        [partitions, serving, asleep, lag, tables, items, bytes, index_lag, sizes, loads]
     }
 
     fn set(&self, picture: &Published) {
@@ -203,6 +227,8 @@ impl Gauges {
             handles().map(|handle| lag(handle.applied().get(), handle.committed().get())).sum(),
         ));
         self.set_tables(&picture.catalog, picture);
+        set_highest(&self.partition_bytes, picture, |handle| handle.bytes() as f64);
+        set_highest(&self.partition_load, picture, |handle| handle.meter().load().partitions());
     }
 
     fn set_tables(&self, catalog: &Catalog, picture: &Published) {
@@ -228,4 +254,24 @@ impl Gauges {
             self.bytes.with_label_values(&[&table.name]).set(bytes.cast_signed().max(0));
         }
     }
+}
+
+/// Shows the replicas with the highest values.
+fn set_highest(gauge: &GaugeVec, picture: &Published, value: fn(&ReplicaHandle) -> f64) {
+    const SHOWN: usize = 50;
+    let mut all: Vec<_> =
+        picture.held().map(|(it, table)| (value(it), it.partition(), table)).collect();
+    all.sort_by(|one, other| other.0.total_cmp(&one.0));
+    gauge.reset();
+    for (value, partition, table) in all.into_iter().take(SHOWN) {
+        gauge.with_label_values(&[&table.name, &partition.to_string()]).set(value);
+    }
+}
+
+fn splits(registry: &Registry) -> prometheus::Result<IntCounterVec> {
+    let help = "Splits that this node has asked for by itself, by cause: size, heat or count.";
+    let splits = IntCounterVec::new(Opts::new("stator_replica_splits_total", help), &["cause"])?;
+    SplitCause::ALL.iter().for_each(|cause| drop(splits.with_label_values(&[cause.name()])));
+    registry.register(Box::new(splits.clone()))?;
+    Ok(splits)
 }

@@ -21,6 +21,8 @@ impl Node {
     pub(crate) fn work_by_itself(self: &Arc<Self>) {
         let node = Arc::clone(self);
         tokio::spawn(async move { expiry::run(&*node).await });
+        let node = Arc::clone(self);
+        tokio::spawn(async move { splits::watch(&*node).await });
         tokio::spawn(Arc::clone(self).follow_picture());
     }
 

@@ -13,7 +13,7 @@ use stator_coordinator::Question;
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 10;
 
-const QUESTIONS: [Question; 9] = [
+const QUESTIONS: [Question; 10] = [
     Question::Write,
     Question::Read,
     Question::Control,
@@ -23,6 +23,7 @@ const QUESTIONS: [Question; 9] = [
     Question::Operate,
     Question::Leave,
     Question::Feed,
+    Question::Loads,
 ];
 
 const fn code(question: Question) -> u8 {
@@ -36,6 +37,7 @@ const fn code(question: Question) -> u8 {
         Question::Operate => 7,
         Question::Leave => 8,
         Question::Feed => 9,
+        Question::Loads => 10,
     }
 }
 

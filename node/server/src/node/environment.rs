@@ -141,6 +141,10 @@ impl Environment for Node {
                 table,
                 "writes were lost when this was recovered: a global index is rebuilt, and cannot be read until then"
             ),
+            Noted::Split { partition, table, cause } => {
+                tracing::info!(%partition, table, cause = cause.name(), "a partition is split");
+                self.metrics.split(cause);
+            }
             Noted::TableFollows { table, object } => {
                 tracing::info!(
                     table,

@@ -11,7 +11,7 @@ use stator_catalog::{
     AccessKey, Catalog, CatalogRole, FeatureRange, Meta, NodeDescription, NodeState,
     PartitionDescription, REPLICAS,
 };
-use stator_coordinator::{Known, Leaders as _, held, leader_of};
+use stator_coordinator::{Known, Leaders as _, held, leader_of, loads};
 use stator_model::{NodeId, PartitionId, TableDescription, TableOwner, TableStatus};
 
 use crate::clock;
@@ -75,7 +75,15 @@ impl Node {
     }
 
     /// The partitions that follow this one, up to a thousand; `None` until the catalog is known here.
-    pub(crate) fn partitions(&self, after: PartitionId) -> Option<Partitions> {
+    pub(crate) async fn partitions(&self, after: PartitionId) -> Option<Partitions> {
+        let mut page = self.partitions_in_catalog(after)?;
+        let last = page.partitions.last().map_or(after, |last| last.id.0);
+        let mut usages = loads::by_all(self, after..=last).await;
+        page.partitions.iter_mut().for_each(|it| it.usage = usages.remove(&it.id.0));
+        Some(page)
+    }
+
+    fn partitions_in_catalog(&self, after: PartitionId) -> Option<Partitions> {
         let picture = self.picture.load();
         let (catalog, view) = (&picture.catalog, Known::new(self, &picture));
         catalog.meta()?;
@@ -205,6 +213,7 @@ fn partition(
         }),
         split: partition.split.as_ref().map(|split| Id(split.child)),
         leader: leader.map(Id),
+        usage: None,
     }
 }
 

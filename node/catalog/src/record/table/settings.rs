@@ -1,5 +1,7 @@
 //! The settings of a table in its record.
 
+use std::num::NonZeroU32;
+
 use stator_model::{Encryption, OnDemandCaps, TableClass, TableSettings};
 
 use crate::FeatureLevel;
@@ -22,6 +24,11 @@ pub(super) struct Settings {
     /// Under which KMS key it is to be encrypted; empty: the managed one. Absent: the default encryption.
     #[prost(string, optional, tag = "6")]
     kms_key: Option<String>,
+    #[prost(uint64, optional, tag = "7")]
+    max_partition_bytes: Option<u64>,
+    /// 0: none.
+    #[prost(uint32, tag = "8")]
+    min_partitions: u32,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -34,6 +41,9 @@ struct Tag {
 
 /// From which level on a cluster keeps these settings: nodes of an older version would lose one that they do not know.
 pub(crate) fn level_of(settings: &TableSettings) -> FeatureLevel {
+    if settings.max_partition_bytes.is_some() || settings.min_partitions.is_some() {
+        return FeatureLevel::SPLITS;
+    }
     match settings.encryption {
         Encryption::Default => FeatureLevel::ONE_NODE,
         Encryption::Kms { .. } => FeatureLevel::FLAT_TABLES,
@@ -51,6 +61,8 @@ pub(super) fn message(settings: &TableSettings) -> Option<Settings> {
         on_demand_write: settings.on_demand.write,
         tags: settings.tags.iter().map(tag).collect(),
         deletion_protection: settings.deletion_protection,
+        max_partition_bytes: settings.max_partition_bytes,
+        min_partitions: settings.min_partitions.map_or(0, NonZeroU32::get),
         kms_key: match &settings.encryption {
             Encryption::Default => None,
             Encryption::Kms { key } => Some(key.clone().unwrap_or_default()),
@@ -68,6 +80,8 @@ pub(super) fn settings(message: Settings) -> Option<TableSettings> {
             _ => return None,
         },
         deletion_protection: message.deletion_protection,
+        max_partition_bytes: message.max_partition_bytes,
+        min_partitions: NonZeroU32::new(message.min_partitions),
         on_demand: OnDemandCaps { read: message.on_demand_read, write: message.on_demand_write },
         encryption: match message.kms_key {
             None => Encryption::Default,
@@ -75,4 +89,22 @@ pub(super) fn settings(message: Settings) -> Option<TableSettings> {
         },
         tags: message.tags.into_iter().map(|tag| (tag.key, tag.value)).collect(),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use prost::Message;
+
+    use super::*;
+
+    #[test]
+    fn the_bytes_of_limits_for_partitions_are_golden() {
+        let (max_partition_bytes, min_partitions) = (Some(1 << 20), NonZeroU32::new(9));
+        let limited =
+            TableSettings { max_partition_bytes, min_partitions, ..TableSettings::default() };
+        let golden = [0x38, 0x80, 0x80, 0x40, 0x40, 9];
+        assert_eq!(message(&limited).unwrap().encode_to_vec(), golden);
+        assert_eq!(level_of(&limited), FeatureLevel::SPLITS);
+        assert_eq!(settings(Settings::decode(&golden[..]).unwrap()), Some(limited));
+    }
 }

@@ -172,11 +172,10 @@ fn another_key_is_refused_and_the_other_tables_go_on() {
 }
 
 #[test]
-fn a_table_is_never_cut_and_more_partitions_than_the_least_are_fine() {
+fn a_table_gets_the_partitions_that_it_lacks_and_keeps_more() {
     check(Mode::Own, &["one ACTIVE 4"], &["one least=4"], &["keep"]);
     check(Mode::Own, &["one ACTIVE 4"], &["one least=2"], &["keep"]);
-    let refused = "refuse one: it has 4 partitions and cannot be cut into 5 yet";
-    check(Mode::Own, &["one ACTIVE 4"], &["one least=5"], &[refused]);
+    check(Mode::Own, &["one ACTIVE 4"], &["one least=5"], &["update one: at least 5 partitions"]);
 }
 
 #[test]

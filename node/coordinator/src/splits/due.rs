@@ -1,0 +1,166 @@
+//! When a partition is split without an operator: it is too large or too hot, or its table has too few.
+//!
+//! Each node judges its own replicas, and has one of them split at a time. The order names the epoch, so the catalog refuses the second of two.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::join;
+use stator_admin::api::{Id, Split};
+use stator_capacity::Heat;
+use stator_catalog::{Catalog, PartitionDescription};
+use stator_model::{PartitionId, TableDescription};
+use stator_replica::ReplicaHandle;
+
+use crate::operators::{Order, operate};
+use crate::{Environment, Noted, RETRY_AFTER};
+
+/// How long a window of load is, and how often partitions are judged.
+const WINDOW: Duration = Duration::from_secs(5);
+/// The size above which a partition is split, unless its table names another.
+const PARTITION_BYTES: u64 = 10 << 30;
+/// Heat gives a table so many partitions for each node: more would spread nothing.
+const HOT_PARTITIONS_A_NODE: usize = 4;
+/// Neither heat nor size give a table more than so many for each node.
+const PARTITIONS_A_NODE: usize = 1_000;
+
+/// Why a partition is split.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SplitCause {
+    /// It holds too much.
+    Size,
+    /// It is asked for too much.
+    Heat,
+    /// Its table is to have more partitions.
+    Count,
+}
+
+impl SplitCause {
+    /// All of them.
+    pub const ALL: [Self; 3] = [Self::Size, Self::Heat, Self::Count];
+
+    /// Its name in logs and metrics.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Size => "size",
+            Self::Heat => "heat",
+            Self::Count => "count",
+        }
+    }
+}
+
+/// What is remembered of a replica from one window to the next.
+#[derive(Default)]
+struct Watched {
+    heat: Heat,
+    /// At this size it had no border. It is read again when it has grown by a quarter.
+    whole_at: u64,
+}
+
+/// Has the partitions here be split that need it, for ever.
+pub async fn watch(here: &impl Environment) {
+    let mut all: BTreeMap<PartitionId, Watched> = BTreeMap::new();
+    loop {
+        let began = here.now();
+        join(here.sleep(WINDOW), split_due(here, &mut all, began + WINDOW)).await;
+        let length = here.now().saturating_sub(began);
+        here.view(|picture| {
+            all.retain(|id, _| picture.replicas.contains_key(id));
+            for (id, handle) in &picture.replicas {
+                all.entry(*id).or_default().heat.push(handle.meter().close(length));
+            }
+        });
+    }
+}
+
+/// Has one partition after the other be split, until the window ends.
+async fn split_due(
+    here: &impl Environment,
+    all: &mut BTreeMap<PartitionId, Watched>,
+    until: Duration,
+) {
+    for (id, watched) in all {
+        while split_if_due(here, *id, watched).await.is_some() {
+            let is_under_way =
+                || here.view(|it| it.catalog.unfinished_splits().any(|it| it == *id));
+            while is_under_way() && here.now() < until {
+                here.changed(RETRY_AFTER).await;
+            }
+            if here.now() >= until {
+                return;
+            }
+        }
+    }
+}
+
+async fn split_if_due(
+    here: &impl Environment,
+    id: PartitionId,
+    watched: &mut Watched,
+) -> Option<()> {
+    let (catalog, handle) =
+        here.view(|it| Some((Arc::clone(&it.catalog), Arc::clone(it.replicas.get(&id)?))))?;
+    let partition = catalog.partition(id).filter(|it| it.range == handle.range())?;
+    let table = catalog.table(&partition.table)?;
+    catalog.check_split(id, partition.epoch).ok()?;
+    let (cause, border) = if let Some(border) = by_heat(&catalog, table, partition, &watched.heat) {
+        (SplitCause::Heat, border)
+    } else if !handle.is_serving() {
+        return None;
+    } else if is_next_for_count(&catalog, table, id) {
+        (SplitCause::Count, partition.range.middle()?)
+    } else if is_too_large(&catalog, table, &handle) && handle.bytes() > watched.whole_at / 4 * 5 {
+        let border = super::median(here, &handle, table).await;
+        watched.whole_at = if border.is_some() { 0 } else { handle.bytes() };
+        (SplitCause::Size, border?)
+    } else {
+        return None;
+    };
+    let split = Split { partition: Id(id), epoch: partition.epoch.get() };
+    operate(here, &Order::SplitAt(split, border.into())).await.ok()?;
+    here.note(Noted::Split { partition: id, table: table.name.clone(), cause });
+    Some(())
+}
+
+fn by_heat(
+    catalog: &Catalog,
+    table: &TableDescription,
+    partition: &PartitionDescription,
+    heat: &Heat,
+) -> Option<Bytes> {
+    let border = heat.border(&partition.range, !table.local_indexes.is_empty());
+    border.filter(|_| has_fewer(catalog, table, HOT_PARTITIONS_A_NODE))
+}
+
+/// An index goes by the limit of its table.
+fn is_too_large(catalog: &Catalog, table: &TableDescription, handle: &ReplicaHandle) -> bool {
+    let owner = catalog.table(&table.index_of.unwrap_or(table.id));
+    let most =
+        owner.and_then(|owner| owner.settings.max_partition_bytes).unwrap_or(PARTITION_BYTES);
+    handle.bytes() > most && has_fewer(catalog, table, PARTITIONS_A_NODE)
+}
+
+/// Whether a table has fewer partitions than so many for each node.
+fn has_fewer(catalog: &Catalog, table: &TableDescription, each: usize) -> bool {
+    let nodes = catalog.nodes().filter(|node| node.is_open()).count();
+    catalog.partitions_of(table.id).len() < each * nodes
+}
+
+/// Whether a table lacks partitions, and this one is among the widest. All nodes pick the same ones, so that the table gets no more than it lacks.
+fn is_next_for_count(catalog: &Catalog, table: &TableDescription, id: PartitionId) -> bool {
+    let partitions = catalog.partitions_of(table.id);
+    let least = table.settings.min_partitions.map_or(0, |least| least.get() as usize);
+    let lacking = least.saturating_sub(partitions.len());
+    if lacking == 0 {
+        return false;
+    }
+    let mut widths: Vec<_> =
+        partitions.iter().map(|it| (Reverse(it.range.hashes()), it.id)).collect();
+    widths.sort_unstable();
+    let Some((Reverse(widest), _)) = widths.first().copied() else { return false };
+    // The halves of the widest come before what is narrower than they are.
+    widths.iter().take(lacking).any(|(Reverse(width), it)| *it == id && *width > widest.div_ceil(2))
+}
