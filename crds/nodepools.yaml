@@ -791,6 +791,15 @@ spec:
                         type: array
                     type: object
                 type: object
+              throughput:
+                description: |-
+                  Which limits of throughput a cluster enforces: none (`Ignore`), the units of tables (`Enforce`), or also the limits of DynamoDB for
+                  each partition (`Strict`). If absent, the cluster keeps its mode: a new one has `Enforce`, one from an earlier version `Ignore`.
+                enum:
+                - Ignore
+                - Enforce
+                - Strict
+                type: string
               tolerations:
                 description: Taints of hosts that nodes tolerate.
                 items:

@@ -71,6 +71,7 @@ pub(crate) mod tests {
             },
             suspend: None,
             hold_feature_level: None,
+            throughput: None,
             image: None,
             resources: None,
             node_selector: None,

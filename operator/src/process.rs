@@ -269,6 +269,7 @@ fn pool_defaults(path: Option<&Path>) -> Result<NodePoolSpec, StartError> {
             },
             suspend: None,
             hold_feature_level: None,
+            throughput: None,
             image: None,
             resources: Some(ResourceRequirements {
                 requests: Some(BTreeMap::from([

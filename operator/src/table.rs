@@ -188,7 +188,7 @@ impl Reconciler {
             Decision::Report(verdict) => Ok(verdict),
             Decision::Describe(there) => {
                 status::describe(there, table, status);
-                Ok(decide::progress(there))
+                Ok(decide::progress(table, there))
             }
             Decision::Declare(declaration) => {
                 if let Err(error) = cluster.client.declare_table(&name, &declaration).await {

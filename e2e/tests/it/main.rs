@@ -31,6 +31,7 @@ mod streams;
 mod suites;
 mod table_settings;
 mod tables;
+mod throughput;
 mod time_to_live;
 mod tour;
 mod traffic;

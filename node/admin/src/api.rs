@@ -33,12 +33,14 @@ mod command;
 mod id;
 mod refused;
 mod table;
+mod throughput;
 
 pub use access_key::{AccessKey, AccessKeys, NewAccessKey, SecretKey};
 pub use command::{Cancel, Command, Lead, Move, Prefer, RaiseLevel, Remove, SetState, Split};
 pub use id::{Id, IdError, Named};
 pub use refused::{Failure, Reason, Refused};
 pub use table::{DeclareTable, Fate, Index, Owner, ReleaseTable, Table, TableStatus, Tables};
+pub use throughput::Throughput;
 
 /// How a cluster is, in a few numbers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,6 +54,9 @@ pub struct Status {
     pub feature_level: u32,
     /// The highest level that all nodes allow.
     pub possible_level: u32,
+    /// Which limits of throughput are enforced.
+    #[serde(default)]
+    pub throughput: Throughput,
     /// The node that leads the catalog, if one does and is known.
     pub catalog_leader: Option<Id<NodeId>>,
     /// Of all tables.

@@ -8,6 +8,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use stator_model::Access;
 
+use crate::bucket::{Bucket, SECOND};
+
 /// Samples that are taken of a load of 1 in a second.
 const SAMPLES_A_SECOND: u64 = 50;
 /// The newest samples that are kept.
@@ -20,6 +22,8 @@ pub struct Meter {
     read: AtomicU64,
     written: AtomicU64,
     sampled: Mutex<Sampled>,
+    /// What is left of a partition's units in DynamoDB, for reads and for writes.
+    left: Mutex<(Bucket, Bucket)>,
 }
 
 #[derive(Debug, Default)]
@@ -67,6 +71,24 @@ impl Meter {
             (0..samples).take(SAMPLES).for_each(|_| locations.push_front(location.clone()));
             locations.truncate(SAMPLES);
         }
+    }
+
+    /// Whether a partition of DynamoDB would let a request in, which takes so many half units.
+    pub fn admit(&self, access: Access, halves: u32, now: Duration) -> bool {
+        self.with_bucket(access, |bucket| {
+            bucket.fill(access.partition_units(), SECOND, now);
+            bucket.take(halves)
+        })
+    }
+
+    /// So many half units were taken for a request that has cost so many.
+    pub fn correct(&self, access: Access, taken: u32, cost: u32) {
+        self.with_bucket(access, |bucket| bucket.correct(taken, cost));
+    }
+
+    fn with_bucket<T>(&self, access: Access, work: impl FnOnce(&mut Bucket) -> T) -> T {
+        let (read, write) = &mut *self.left.lock().unwrap_or_else(PoisonError::into_inner);
+        work(access.pick(read, write))
     }
 
     /// Ends a window of this length, and begins the next.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use rpds::RedBlackTreeMapSync as SharedMap;
 use stator_model::{
     DescriptionVersion, Location, NodeId, PartitionId, ReplicaId, TableDescription, TableId,
-    TableStatus,
+    TableStatus, ThroughputMode,
 };
 
 use crate::decide::is_settled;
@@ -133,6 +133,11 @@ impl Catalog {
     /// A partition.
     pub fn partition(&self, id: PartitionId) -> Option<&Arc<PartitionDescription>> {
         self.partitions.get(&id)
+    }
+
+    /// Which limits of throughput are enforced.
+    pub fn throughput(&self) -> ThroughputMode {
+        self.meta().map(|meta| meta.throughput).unwrap_or_default()
     }
 
     /// The partition of which this one, which has no record yet, is being split off.

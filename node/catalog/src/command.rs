@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use stator_model::{
     DescriptionVersion, HashSecret, KeyAttribute, KeyType, PartitionId, SettingsRefusal,
-    TableDefinition, TableDescription, TableId, TableOwner, TableStatus, TableUpdate, UnixMillis,
-    limits,
+    TableDefinition, TableDescription, TableId, TableOwner, TableStatus, TableUpdate,
+    ThroughputMode, UnixMillis, limits,
 };
 
 use crate::access_key::ACCESS_KEYS;
@@ -80,6 +80,8 @@ pub enum Command {
     Split(SplitCommand),
     /// Something about an access key.
     AccessKey(AccessKeyCommand),
+    /// Enforce these limits of throughput.
+    SetThroughput(ThroughputMode),
 }
 
 impl Command {
@@ -173,8 +175,8 @@ pub enum Outcome {
     Node(NodeOutcome),
     /// The partition's replicas and its range are so, or are to become so.
     Replicas(Arc<PartitionDescription>),
-    /// The access key is as it was asked to be.
-    AccessKeys,
+    /// The access key, or the mode of throughput, is as it was asked to be.
+    Set,
 }
 
 /// Why a global index is not made, changed or deleted.

@@ -29,8 +29,8 @@ use std::sync::Arc;
 
 use stator_model::{
     DescriptionVersion, Epoch, GlobalIndex, IndexUpdate, KeyRange, NodeId, PartitionId, ReplicaId,
-    TableDescription, TableId, TableOwner, TableSettings, TableStatus, TableUpdate, UnixMillis,
-    limits, planted,
+    TableDescription, TableId, TableOwner, TableSettings, TableStatus, TableUpdate, ThroughputMode,
+    UnixMillis, limits, planted,
 };
 
 pub use due::ChangeLimits;
@@ -79,7 +79,14 @@ impl Catalog {
             Command::Replicas(command) => self.decide_replicas(*command),
             Command::Split(command) => self.decide_split(command),
             Command::AccessKey(command) => self.decide_access_key(command),
+            Command::SetThroughput(mode) => self.set_throughput(*mode),
         }
+    }
+
+    fn set_throughput(&self, throughput: ThroughputMode) -> Result<Decision, Refusal> {
+        self.check_level(throughput != ThroughputMode::Ignore, FeatureLevel::THROUGHPUT)?;
+        let meta = Meta { throughput, ..Meta::clone(self.meta().ok_or(Refusal::NotFormed)?) };
+        Ok(Decision { changes: vec![Change::PutMeta(Arc::new(meta))], outcome: Outcome::Set })
     }
 
     fn create_table(&self, new: &NewTable, now: UnixMillis) -> Result<Decision, Refusal> {

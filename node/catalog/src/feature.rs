@@ -30,6 +30,8 @@ impl FeatureLevel {
     pub const FLAT_TABLES: Self = Self(6);
     /// Partitions may be split.
     pub const SPLITS: Self = Self(7);
+    /// Throughput may be enforced.
+    pub const THROUGHPUT: Self = Self(7);
 
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(8);

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use stator_model::{NodeId, PartitionId, ReplicaId, StartNumber};
+use stator_model::{NodeId, PartitionId, ReplicaId, StartNumber, ThroughputMode};
 
 use crate::placement::{Candidate, spread, voters_among};
 use crate::{
@@ -78,6 +78,11 @@ impl Founding {
             next_partition: PartitionId::CATALOG.next(),
             level,
             next_catalog_replica: last.next(),
+            throughput: if level >= FeatureLevel::THROUGHPUT {
+                ThroughputMode::Enforce
+            } else {
+                ThroughputMode::Ignore
+            },
         };
         let mut changes = vec![Change::PutMeta(Arc::new(meta))];
         if level >= FeatureLevel::NODES {

@@ -1,7 +1,9 @@
 //! What the catalog says of a partition, and of itself.
 
 use bytes::Bytes;
-use stator_model::{DescriptionVersion, Epoch, KeyRange, NodeId, PartitionId, ReplicaId, TableId};
+use stator_model::{
+    DescriptionVersion, Epoch, KeyRange, NodeId, PartitionId, ReplicaId, TableId, ThroughputMode,
+};
 
 use crate::FeatureLevel;
 
@@ -150,6 +152,8 @@ pub struct Meta {
     pub next_partition: PartitionId,
     /// What may be written: nothing newer.
     pub level: FeatureLevel,
+    /// Which limits of throughput are enforced.
+    pub throughput: ThroughputMode,
     /// The id of the next replica of the catalog itself. All lower ones are spent.
     pub next_catalog_replica: ReplicaId,
 }

@@ -144,6 +144,8 @@ pub enum Question {
     Feed,
     /// What replicas hold and serve, one by one.
     Loads,
+    /// For units of a table or index. Of the node that has its bank.
+    Units,
 }
 
 /// There is no answer.

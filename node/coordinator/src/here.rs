@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use stator_model::{ItemSize, LogIndex, PartitionId};
-use stator_operation::read::{Part, PartContent};
+use stator_model::{Access, ItemSize, LogIndex, PartitionId};
+use stator_operation::read::{Part, PartContent, Place};
 use stator_operation::{CapacityUnits, ItemCommand};
 use stator_protocol::{ApiError, ErrorCode};
 use stator_replica::{
@@ -15,7 +15,7 @@ use tokio::sync::oneshot;
 
 use crate::environment::within;
 use crate::known::oldest;
-use crate::{Environment, Noted, loads};
+use crate::{Environment, Noted, loads, throughput};
 
 /// The replica of a partition here.
 pub fn replica(here: &impl Environment, partition: PartitionId) -> Option<Arc<ReplicaHandle>> {
@@ -39,7 +39,7 @@ fn holder(
 /// Hands a command to the replica here.
 ///
 /// # Errors
-/// If there is no room for more data, or the item cannot be read.
+/// If it is throttled, there is no room for more data, or the item cannot be read.
 pub(crate) async fn submit(
     here: &impl Environment,
     partition: PartitionId,
@@ -53,11 +53,16 @@ pub(crate) async fn submit(
     if command.adds_data() && handle.is_serving() {
         here.has_room()?;
     }
+    // What the service does is free, and a follower only names the leader.
+    let ticket = match !command.is_by_service() && handle.is_serving() {
+        true => Some(throughput::admit(here, &handle, command.table(), Access::Write).await?),
+        false => None,
+    };
     here.step().await;
     let prefetched = prefetch(here.engine(), &handle, &command);
     let prefetched = readable(here, partition, prefetched)?;
     here.step().await;
-    let location = (!command.is_by_service()).then(|| command.location().clone());
+    let location = command.location().clone();
     let found = prefetched.item.as_ref().map_or(ItemSize(0), |item| item.size());
     let (answer, answered) = oneshot::channel();
     let request = WriteRequest {
@@ -71,8 +76,10 @@ pub(crate) async fn submit(
         return Ok(Attempt::Unknown);
     }
     let answer = before(here, deadline, answered).await;
-    if let Some(location) = location {
-        loads::count_write(&handle, &location, units_of(answer.as_ref(), found));
+    if let Some(ticket) = ticket {
+        let units = units_of(answer.as_ref(), found);
+        loads::count_write(&handle, &location, units);
+        ticket.pay(units);
     }
     Ok(match answer {
         Some(Answer::Done(reply)) => Attempt::Done(reply),
@@ -105,7 +112,7 @@ fn units_of(answer: Option<&Answer>, found: ItemSize) -> CapacityUnits {
 /// Reads a part from the store; `None` if the replica here may not answer.
 ///
 /// # Errors
-/// If it cannot be read.
+/// If it is throttled, or cannot be read.
 pub(crate) async fn look_up(
     here: &impl Environment,
     partition: PartitionId,
@@ -118,6 +125,12 @@ pub(crate) async fn look_up(
     if !may_read(here, &handle, part.consistent, deadline).await {
         return Ok(None);
     }
+    let ticket = match part.place {
+        Place::Item(_) | Place::Range(_) => {
+            Some(throughput::admit(here, &handle, part.table, Access::Read).await?)
+        }
+        Place::Shards(_) | Place::Changes(_) => None,
+    };
     here.step().await;
     let found = readable(here, partition, read(here.engine(), &handle, &part.place))?;
     here.step().await;
@@ -128,7 +141,11 @@ pub(crate) async fn look_up(
     if !part.consistent && !handle.is_serving() {
         here.note(Noted::ReadAtFollower);
     }
-    loads::count_read(&handle, &part.place, part.units(&found));
+    if let Some(ticket) = ticket {
+        let units = part.units(&found);
+        loads::count_read(&handle, &part.place, units);
+        ticket.pay(units);
+    }
     Ok(Some(found))
 }
 

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stator_catalog::PartitionDescription;
-use stator_model::{GlobalIndex, KeyRange, NodeId, TableDescription, TableId, Timestamp};
+use stator_model::{Access, GlobalIndex, KeyRange, NodeId, TableDescription, TableId, Timestamp};
+use stator_operation::CapacityUnits;
 use stator_operation::feed::{Delivery, Feed, Taken};
 use stator_replica::feed::{self, FeedRequest, IndexProgress};
 use stator_replica::{Event, NotDone, Published, ReplicaHandle, Upkeep};
@@ -16,7 +17,7 @@ use tokio::sync::oneshot;
 use crate::elsewhere::{self, learn};
 use crate::follower::{Follower, follow};
 use crate::here::replica;
-use crate::{DEADLINE, Environment, Known, Noted, loads};
+use crate::{DEADLINE, Environment, Known, Noted, loads, throughput};
 
 /// How long a child waits for a newer catalog before it looks again anyway.
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
@@ -243,6 +244,14 @@ pub async fn take(here: &impl Environment, feed: Feed) -> Taken {
     if feed.adds_data() && here.has_room().is_err() {
         return Taken::No(Some(here.id()));
     }
+    // An index in debt takes nothing, and its lag holds up the writes of its table. Filling is free.
+    let mut ticket = None;
+    if feed.changes.iter().any(|change| change.at.is_some()) {
+        let Ok(admitted) = throughput::admit(here, &handle, feed.index, Access::Write).await else {
+            return Taken::No(Some(here.id()));
+        };
+        ticket = Some(admitted);
+    }
     let found = feed::prefetch_feed(here.engine(), &handle, &feed);
     let Some(found) = readable(here, &handle, found) else { return Taken::No(None) };
     here.step().await;
@@ -254,13 +263,16 @@ pub async fn take(here: &impl Environment, feed: Feed) -> Taken {
     if !here.send(Event::Feed(request)) {
         return Taken::No(None);
     }
-    match answered.await {
-        Ok(Ok(())) => {
-            units
-                .iter()
-                .for_each(|(location, units)| loads::count_write(&handle, location, *units));
-            Taken::Yes
-        }
+    let (answer, mut cost) = (answered.await, CapacityUnits::default());
+    for (location, units) in units.iter().filter(|_| answer == Ok(Ok(()))) {
+        loads::count_write(&handle, location, *units);
+        cost += *units;
+    }
+    if let Some(ticket) = ticket {
+        ticket.pay(cost);
+    }
+    match answer {
+        Ok(Ok(())) => Taken::Yes,
         Ok(Err(NotDone::NotLeader(_))) => leader(),
         Ok(Err(
             NotDone::Stale

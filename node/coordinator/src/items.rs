@@ -180,9 +180,10 @@ async fn read(here: &impl Environment, command: ReadCommand) -> Result<Reply, Ap
                 }
             }
             ReadStep::Read(partition, part) => {
-                match look_up(here, partition, &part, deadline).await? {
-                    Some(found) => route.found(&part, found),
-                    None => route.not_here(),
+                match look_up(here, partition, &part, deadline).await {
+                    Ok(Some(found)) => route.found(&part, found),
+                    Ok(None) => route.not_here(),
+                    Err(error) => route.failed(error),
                 }
             }
         }

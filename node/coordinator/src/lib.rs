@@ -31,6 +31,7 @@ pub mod serve;
 mod shared;
 pub mod splits;
 pub mod tables;
+pub mod throughput;
 mod unfinished;
 pub mod upkeep;
 

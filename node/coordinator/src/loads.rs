@@ -12,7 +12,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use stator_admin::api::Usage;
 use stator_catalog::FeatureLevel;
-use stator_model::{Access, KeyRange, Location, PartitionId};
+use stator_model::{Access, Location, PartitionId};
 use stator_operation::CapacityUnits;
 use stator_operation::read::Place;
 use stator_replica::ReplicaHandle;
@@ -31,10 +31,7 @@ pub(crate) fn count_write(handle: &ReplicaHandle, location: &Location, units: Ca
 pub(crate) fn count_read(handle: &ReplicaHandle, place: &Place, units: CapacityUnits) {
     handle.meter().count(Access::Read, units.halves(), || match place {
         Place::Item(location) => Some(sample(location)),
-        Place::Range(walk) => {
-            let collection = KeyRange::of_hash(&walk.range.start);
-            collection.covers(&walk.range).then_some(collection.start)
-        }
+        Place::Range(walk) => walk.collection().map(|collection| collection.start),
         Place::Shards(_) | Place::Changes(_) => None,
     });
 }

@@ -5,6 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use stator_model::{NodeId, PartitionId};
 
+use crate::throughput::Accounts;
 use crate::unfinished::Unfinished;
 
 /// Leaders that are remembered, at most. Without them a request takes a detour.
@@ -16,6 +17,8 @@ pub struct Shared {
     /// The leaders of partitions that have no replica here, as the answers of others showed.
     leaders: Mutex<HashMap<PartitionId, NodeId>>,
     pub(crate) unfinished: Unfinished,
+    /// The units of tables and indexes.
+    pub accounts: Accounts,
 }
 
 impl Shared {

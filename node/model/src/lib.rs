@@ -73,7 +73,7 @@ pub use stream::{STREAM_KEPT_MILLIS, STREAM_RETENTION_MILLIS, Shard, Stream, Str
 pub use table::{
     Billing, KeyAttribute, KeyError, KeySchema, KeyType, TableDescription, TableOwner, TableStatus,
 };
-pub use throughput::Access;
+pub use throughput::{Access, Exceeded, ThroughputMode};
 pub use time::{Civil, Timestamp, UnixMillis};
 pub use time_to_live::{Expiry, TimeToLive};
 pub use update::{

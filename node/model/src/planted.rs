@@ -181,6 +181,10 @@ defects! {
     /// A table becomes ACTIVE although a child does not know its description.
     ActiveBeforeChild,
 
+    // Throughput.
+    /// A bank keeps half of the units that it grants, and grants them again.
+    GrantedTwice,
+
     // The catalog.
     /// A name that a table has is given to another.
     NameGivenTwice,

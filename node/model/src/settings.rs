@@ -233,7 +233,7 @@ impl TableClass {
     }
 }
 
-/// `OnDemandThroughput`: units a second, `None` for as many as there are. Nothing enforces it yet.
+/// `OnDemandThroughput`: units a second, `None` for as many as there are.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OnDemandCaps {
     /// MaxReadRequestUnits, at least 1.

@@ -230,7 +230,7 @@ impl fmt::Display for TableOwner {
     }
 }
 
-/// How a table is paid for. Stored and returned; nothing enforces it yet.
+/// How a table is paid for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Billing {
     /// `PROVISIONED` with these units a second.

@@ -1,4 +1,27 @@
-//! What throughput is counted in.
+//! What throughput is counted in, and how much of it a cluster enforces.
+
+/// Which limits of throughput a cluster enforces.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ThroughputMode {
+    /// None. It counts what it would refuse.
+    #[default]
+    Ignore,
+    /// Provisioned units, and the caps of tables on demand.
+    Enforce,
+    /// Also the limits of DynamoDB for each partition, and for the growth of tables on demand.
+    Strict,
+}
+
+/// What a request is throttled by.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exceeded {
+    /// The provisioned units.
+    Provisioned,
+    /// The cap of a table or index on demand.
+    MaxOnDemand,
+    /// What a partition can take, or how fast a table on demand may grow.
+    KeyRange,
+}
 
 /// Reads and writes have units of their own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -171,6 +171,7 @@ impl Input {
             tables: Vec::with_capacity(tables.len()),
             keys: Vec::new(),
             next: 0,
+            skipped: 0,
             room: ANSWER_BYTES,
             is_full: false,
         };
@@ -256,6 +257,8 @@ pub struct BatchGetItem {
     keys: Vec<Key>,
     /// The key that is read next.
     next: usize,
+    /// So many of the last keys were skipped, and are not read.
+    skipped: usize,
     /// How many more bytes of items the answer takes.
     room: usize,
     is_full: bool,
@@ -280,10 +283,24 @@ struct Key {
 
 impl BatchGetItem {
     pub(crate) fn part(&self) -> Option<Part> {
-        let key = self.keys.get(self.next).filter(|_| !self.is_full)?;
+        let key = self.keys.get(self.next).filter(|_| !self.is_full && self.has_more())?;
         let OfTable { table, consistent, .. } = self.tables.get(key.of_table)?;
         let place = Place::Item(key.location.clone());
         Some(Part { table: *table, consistent: *consistent, place })
+    }
+
+    fn has_more(&self) -> bool {
+        self.next + self.skipped < self.keys.len()
+    }
+
+    /// Leaves the next key unprocessed. Returns whether there is another one to read.
+    pub fn skip(&mut self) -> bool {
+        if self.has_more() {
+            let key = self.keys.remove(self.next);
+            self.keys.push(key);
+            self.skipped += 1;
+        }
+        self.has_more()
     }
 
     pub(crate) fn found(&mut self, item: Option<SharedItem>) {

@@ -257,8 +257,7 @@ impl ItemCommand {
             let table = self.description();
             let late = global_index::first_of(&late_indexes, table, before, write.after());
             if let Some(index) = late {
-                let error = ApiError::index_throttled(&table.billing, &table.name, index);
-                return Evaluation::refused(error);
+                return Evaluation::refused(global_index::held_up(table, index));
             }
             if let Some(attribute) = attribute {
                 evaluation.expiry = ExpiryWrites::of(attribute, before, write.after());

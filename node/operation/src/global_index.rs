@@ -1,6 +1,9 @@
 //! What a write is charged for the entries of global indexes. They are written later, elsewhere: see [`feed`](crate::feed).
 
-use stator_model::{AttributeMap, GlobalIndex, Item, ItemView, TableDescription, TableId};
+use stator_model::{
+    Access, AttributeMap, Billing, Exceeded, GlobalIndex, Item, ItemView, TableDescription, TableId,
+};
+use stator_protocol::ApiError;
 
 use crate::capacity::CapacityUnits;
 
@@ -10,12 +13,22 @@ pub(crate) fn first_of<'a>(
     table: &'a TableDescription,
     before: Option<&dyn ItemView>,
     after: Option<&dyn ItemView>,
-) -> Option<&'a str> {
+) -> Option<&'a GlobalIndex> {
     let changes = |index: &&GlobalIndex| {
         let entry = |item: Option<&dyn ItemView>| index.entry(&table.key_schema, item?);
         some.contains(&index.id) && entry(before) != entry(after)
     };
-    table.global_indexes.iter().find(changes).map(|index| index.name.as_str())
+    table.global_indexes.iter().find(changes)
+}
+
+/// The error of a write for which an index is too far behind. If the index has a limit, that is taken for the cause.
+pub(crate) fn held_up(table: &TableDescription, index: &GlobalIndex) -> ApiError {
+    let exceeded = match (table.billing, index.on_demand.write) {
+        (Billing::Provisioned { .. }, _) => Exceeded::Provisioned,
+        (Billing::PayPerRequest, Some(_)) => Exceeded::MaxOnDemand,
+        (Billing::PayPerRequest, None) => Exceeded::KeyRange,
+    };
+    ApiError::throttled(table.billing, (&table.name, Some(&index.name)), Access::Write, exceeded)
 }
 
 /// What a write takes of each index if an item is `before` and becomes `after`: as a write if its entry comes, goes or changes where it is, as

@@ -86,6 +86,13 @@ pub struct Walk {
     pub room: Room,
 }
 
+impl Walk {
+    /// The item collection that it stays in, as a Query does; `None` for a Scan.
+    pub fn collection(&self) -> Option<KeyRange> {
+        Some(KeyRange::of_hash(&self.range.start)).filter(|it| it.covers(&self.range))
+    }
+}
+
 /// What a range is read from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Source {
@@ -260,8 +267,13 @@ impl Part {
     /// The units that it takes to find this. Streams take none.
     pub fn units(&self, found: &PartContent) -> CapacityUnits {
         let of = |size| CapacityUnits::of_read(size, self.consistent);
+        let is_scan = || matches!(&self.place, Place::Range(walk) if walk.collection().is_none());
         match found {
             PartContent::Item(item) => of(item.as_ref().map_or(ItemSize(0), |item| item.size())),
+            // A page without items cannot end early: a Scan of many empty partitions might never have the units.
+            PartContent::Rows(Rows { rows, .. }) if rows.is_empty() && is_scan() => {
+                CapacityUnits::default()
+            }
             PartContent::Rows(Rows { rows, .. }) => {
                 let mut units = of(ItemSize(rows.iter().map(|row| row.item.size().0).sum()));
                 rows.iter().flat_map(|row| &row.behind).for_each(|item| units += of(item.size()));

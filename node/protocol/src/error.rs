@@ -3,14 +3,17 @@
 use std::borrow::Cow;
 use std::fmt;
 
-use stator_model::{Billing, Item};
+use stator_model::Item;
 
 use self::code::TextKey;
 use crate::JsonWriter;
 
 mod code;
+mod throttled;
 
 pub use code::ErrorCode;
+
+pub use throttled::ThrottlingReason;
 
 /// An error as the client gets it. What the log says is another matter.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,8 +22,8 @@ pub struct ApiError {
     message: Option<Cow<'static, str>>,
     /// The item that a failed condition looked at, if the request wants to see it.
     item: Option<Box<Item>>,
-    /// The tables and indexes that can take no more writes now.
-    throttled: Vec<String>,
+    /// What throttles the request.
+    reason: Option<Box<ThrottlingReason>>,
 }
 
 /// A message: a text of the service, or one made from it.
@@ -32,7 +35,7 @@ impl ApiError {
     }
 
     const fn without_message(code: ErrorCode) -> Self {
-        Self { code, message: None, item: None, throttled: Vec::new() }
+        Self { code, message: None, item: None, reason: None }
     }
 
     /// A request that the service's rules refuse.
@@ -167,46 +170,12 @@ impl ApiError {
     pub fn conditional_check_failed(item: Option<Item>) -> Self {
         let code = ErrorCode::ConditionalCheckFailedException;
         let message = Some("The conditional request failed".into());
-        Self { code, message, item: item.map(Box::new), throttled: Vec::new() }
+        Self { code, message, item: item.map(Box::new), reason: None }
     }
 
     /// An item collection that would grow beyond its limit.
     pub fn collection_too_large() -> Self {
         Self::new(ErrorCode::ItemCollectionSizeLimitExceededException, "Collection size exceeded.")
-    }
-
-    /// A table that is asked for more writes than it can take now, by its billing mode. SDKs back off and send the
-    /// request again.
-    pub fn throttled(billing: &Billing, table: &str) -> Self {
-        let error = match billing {
-            Billing::Provisioned { .. } => Self::new(
-                ErrorCode::ProvisionedThroughputExceededException,
-                "The level of configured provisioned throughput for the table was exceeded. Consider \
-                 increasing your provisioning level with the UpdateTable API.",
-            ),
-            Billing::PayPerRequest => Self::new(
-                ErrorCode::ThrottlingException,
-                "Throughput exceeds the current capacity of your table or index. DynamoDB is \
-                 automatically scaling your table or index so please try again shortly. If exceptions \
-                 persist, check if you have a hot key: https://docs.aws.amazon.com/amazondynamodb/latest/\
-                 developerguide/bp-partition-key-design.html",
-            ),
-        };
-        Self { throttled: vec![format!("table/{table}")], ..error }
-    }
-
-    /// A global index that cannot take more changes now, by the billing mode of its table. SDKs back off and send the request again.
-    pub fn index_throttled(billing: &Billing, table: &str, index: &str) -> Self {
-        let error = match billing {
-            Billing::Provisioned { .. } => Self::new(
-                ErrorCode::ProvisionedThroughputExceededException,
-                "The level of configured provisioned throughput for one or more global secondary \
-                 indexes of the table was exceeded. Consider increasing your provisioning level for \
-                 the under-provisioned global secondary indexes with the UpdateTable API",
-            ),
-            Billing::PayPerRequest => Self::throttled(billing, table),
-        };
-        Self { throttled: vec![format!("table/{table}/index/{index}")], ..error }
     }
 
     /// The node failed. The message says nothing of how: that is for the log.
@@ -228,22 +197,19 @@ impl ApiError {
         Self::new(ErrorCode::ServiceUnavailable, message)
     }
 
-    /// The error that another node sends: that with this code, this message and this item, about these
-    /// [`throttled_resources`](Self::throttled_resources).
+    /// The error that another node sends: that with this code, this message, this item and this reason.
     pub fn from_parts(
         code: ErrorCode,
         message: Option<String>,
         item: Option<Item>,
-        throttled: Vec<String>,
+        reason: Option<ThrottlingReason>,
     ) -> Self {
-        Self { code, message: message.map(Cow::Owned), item: item.map(Box::new), throttled }
-    }
-
-    /// The same error, in which resources have these ARNs instead of only their ends.
-    #[must_use]
-    pub fn with_arns(mut self, arn: impl Fn(&str) -> String) -> Self {
-        self.throttled.iter_mut().for_each(|resource| *resource = arn(resource));
-        self
+        Self {
+            code,
+            message: message.map(Cow::Owned),
+            item: item.map(Box::new),
+            reason: reason.map(Box::new),
+        }
     }
 
     /// Which error.
@@ -271,13 +237,8 @@ impl ApiError {
         self.item.as_deref()
     }
 
-    /// The tables and indexes that can take no more writes now, as their ARNs end: `table/music/index/by-artist`.
-    pub fn throttled_resources(&self) -> &[String] {
-        &self.throttled
-    }
-
     /// The body of the answer: `{"__type":"<prefix>#<name>","message":"…"}`, and the `Item` of a condition
-    /// that failed, or the `ThrottlingReasons` of a write that has to wait.
+    /// that failed, or the `ThrottlingReasons` of a request that has to wait.
     pub fn to_body(&self) -> Vec<u8> {
         let mut writer = JsonWriter::new();
         writer.object(|body| {
@@ -293,31 +254,9 @@ impl ApiError {
             if let Some(item) = &self.item {
                 body.member("Item").item(&**item);
             }
-            if !self.throttled.is_empty() {
-                self.write_reasons(body);
-            }
+            self.write_reasons(body);
         });
         writer.into_bytes()
-    }
-
-    /// The reasons are those of `ThrottlingReason` in the API reference. The two errors spell their member differently.
-    fn write_reasons(&self, body: &mut JsonWriter) {
-        let is_provisioned = self.code == ErrorCode::ProvisionedThroughputExceededException;
-        let key = if is_provisioned { "ThrottlingReasons" } else { "throttlingReasons" };
-        body.member(key).array(|list| {
-            for resource in &self.throttled {
-                let reason = match (resource.contains("/index/"), is_provisioned) {
-                    (false, true) => "TableWriteProvisionedThroughputExceeded",
-                    (false, false) => "TableWriteKeyRangeThroughputExceeded",
-                    (true, true) => "IndexWriteProvisionedThroughputExceeded",
-                    (true, false) => "IndexWriteKeyRangeThroughputExceeded",
-                };
-                list.object(|throttled| {
-                    throttled.member("reason").text(reason);
-                    throttled.member("resource").text(resource);
-                });
-            }
-        });
     }
 }
 
@@ -334,6 +273,8 @@ impl std::error::Error for ApiError {}
 
 #[cfg(test)]
 mod tests {
+    use stator_model::{Access, Billing, Exceeded};
+
     use stator_model::AttributeValue;
 
     use super::*;
@@ -389,7 +330,12 @@ mod tests {
             (ApiError::unavailable().status(), ApiError::unavailable().is_retryable()),
             (503, true)
         );
-        let throttled = ApiError::throttled(&Billing::PayPerRequest, "music");
+        let throttled = ApiError::throttled(
+            Billing::PayPerRequest,
+            ("music", None),
+            Access::Write,
+            Exceeded::KeyRange,
+        );
         assert_eq!((throttled.status(), throttled.is_retryable()), (400, true));
         assert_eq!(throttled.code(), ErrorCode::ThrottlingException);
         assert!(body(&throttled).starts_with(
@@ -403,12 +349,23 @@ mod tests {
     #[test]
     fn a_write_that_has_to_wait_is_told_for_what() {
         let arn = |resource: &str| format!("arn:{resource}");
-        let table = ApiError::throttled(&Billing::PayPerRequest, "music").with_arns(arn);
+        let table = ApiError::throttled(
+            Billing::PayPerRequest,
+            ("music", None),
+            Access::Write,
+            Exceeded::KeyRange,
+        )
+        .with_arns(arn);
         assert!(body(&table).ends_with(
             r#","throttlingReasons":[{"reason":"TableWriteKeyRangeThroughputExceeded","resource":"arn:table/music"}]}"#
         ));
         let billing = Billing::Provisioned { read: 1, write: 1 };
-        let index = ApiError::index_throttled(&billing, "music", "by-a");
+        let index = ApiError::throttled(
+            billing,
+            ("music", Some("by-a")),
+            Access::Write,
+            Exceeded::Provisioned,
+        );
         assert!(body(&index.with_arns(arn)).ends_with(
             r#","ThrottlingReasons":[{"reason":"IndexWriteProvisionedThroughputExceeded","resource":"arn:table/music/index/by-a"}]}"#
         ));

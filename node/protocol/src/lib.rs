@@ -17,7 +17,7 @@ pub mod signature;
 pub mod value;
 pub mod writer;
 
-pub use error::{ApiError, ErrorCode};
+pub use error::{ApiError, ErrorCode, ThrottlingReason};
 pub use head::{ContentType, Credentials, Service, Target};
 pub use json_kind::JsonKind;
 pub use shape::{

@@ -13,7 +13,7 @@ use stator_operation::ItemCommand;
 use stator_operation::expire_item::ExpireItem;
 use stator_store::keys::{self, Key};
 use stator_store::state::PartitionState;
-use stator_store::{Engine, Entries, Error, Pass, ReadView, StoredItem};
+use stator_store::{Engine, Error, Pass, ReadView, StoredItem, Value};
 
 use crate::ReplicaHandle;
 use crate::changes::read_state;
@@ -26,6 +26,9 @@ const JOB: &[u8] = b"expiry";
 const ENTRY: &[u8] = &[1];
 /// Bytes of items that are looked at in one step of the pass, about.
 const LOOKED_AT: usize = 4 << 20;
+
+/// Entries of siblings that one look passes, at most. They are older, and the siblings delete them.
+const PASSED: usize = 4096;
 
 /// The effect that an item has this entry, or has not.
 pub(crate) fn entry(expiry: Expiry, location: &Location, is_there: bool) -> Effect {
@@ -54,13 +57,13 @@ pub fn due(
     let entries = view.scan(handle.tablet(), Bound::Included(&first), Bound::Excluded(&end));
     let command =
         |(expiry, location)| ItemCommand::Expire(ExpireItem::new(table, location, expiry));
-    let own = own(entries, handle.range()).take(most);
+    let own = own(entries.take(most.saturating_add(PASSED)), handle.range()).take(most);
     own.map(|entry| entry.map(command)).collect()
 }
 
 /// Those of the entries that are of items in this range: partitions that were one share a tablet, and this order.
 fn own(
-    entries: Entries<'_>,
+    entries: impl Iterator<Item = Result<(Bytes, Value), Error>>,
     range: KeyRange,
 ) -> impl Iterator<Item = Result<(Expiry, Location), Error>> {
     let parsed = entries.map(|entry| parse(&entry?.0));

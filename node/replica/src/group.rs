@@ -292,7 +292,7 @@ impl Group {
         if let Some(leadership) = &mut self.leadership {
             leadership.serve(now);
         }
-        self.handle.serve(self.lease());
+        self.handle.serve(now, self.lease());
     }
 
     /// What an entry takes that is to be proposed here.

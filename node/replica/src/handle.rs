@@ -30,6 +30,8 @@ pub struct ReplicaHandle {
     range: RwLock<KeyRange>,
     /// Whether this replica leads, as far as it knows, and its term's first entry is applied.
     serving: AtomicBool,
+    /// Since when, in microseconds.
+    since: AtomicU64,
     ended: AtomicBool,
     asleep: AtomicBool,
     /// Until when no other node can lead, in microseconds; [`FOR_EVER`] if none ever can.
@@ -83,6 +85,7 @@ impl ReplicaHandle {
             tablet,
             range: RwLock::new(state.range.clone()),
             serving: AtomicBool::new(false),
+            since: AtomicU64::new(0),
             ended: AtomicBool::new(false),
             asleep: AtomicBool::new(false),
             lease: AtomicU64::new(0),
@@ -225,6 +228,11 @@ impl ReplicaHandle {
         self.serving.load(Ordering::Acquire)
     }
 
+    /// Since when it serves, at the earliest, on the clock of [`Now::running`](crate::Now::running); `None` if it does not.
+    pub fn serves_since(&self) -> Option<Duration> {
+        self.is_serving().then(|| Duration::from_micros(self.since.load(Ordering::Relaxed)))
+    }
+
     /// Whether the group sleeps, because nothing happens in it.
     pub fn is_asleep(&self) -> bool {
         self.asleep.load(Ordering::Relaxed)
@@ -320,7 +328,8 @@ impl ReplicaHandle {
     }
 
     /// The replica serves; no other node can lead until then.
-    pub(crate) fn serve(&self, until: Duration) {
+    pub(crate) fn serve(&self, now: Duration, until: Duration) {
+        self.since.store(u64::try_from(now.as_micros()).unwrap_or(0), Ordering::Relaxed);
         self.set_lease(until);
         // Of an earlier time as leader.
         self.forget_index_statuses();

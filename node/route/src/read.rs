@@ -132,7 +132,20 @@ impl ReadRoute {
         match answer {
             ReadAnswer::Found(found) => self.found(part, found),
             ReadAnswer::NotServing(leader) => self.sent_on(leader),
-            ReadAnswer::Failed(error) => self.end(error),
+            ReadAnswer::Failed(error) => self.failed(error),
+        }
+    }
+
+    /// The part cannot be read. A batch goes on after one that is throttled: others may be of another table or partition.
+    pub fn failed(&mut self, error: ApiError) {
+        if let Some(ReadCommand::BatchGetItem(batch)) = &mut self.command
+            && error.is_throttled()
+            && batch.skip()
+        {
+            self.search.put_off();
+            self.search.waited();
+        } else {
+            self.end(error);
         }
     }
 

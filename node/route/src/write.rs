@@ -19,7 +19,7 @@
 use std::time::Duration;
 
 use stator_catalog::Catalog;
-use stator_model::{NodeId, PartitionId, planted};
+use stator_model::{Access, Exceeded, NodeId, PartitionId, planted};
 use stator_operation::wire::{NotDone, WriteAnswer};
 use stator_operation::{ItemCommand, Written};
 use stator_protocol::ApiError;
@@ -119,7 +119,12 @@ impl WriteRoute {
             WriteStage::Throttled(command) => {
                 let table = catalog.table(&command.table());
                 WriteStep::Done(Err(table.map_or_else(ApiError::table_not_found, |table| {
-                    ApiError::throttled(&table.billing, &table.name)
+                    ApiError::throttled(
+                        table.billing,
+                        (&table.name, None),
+                        Access::Write,
+                        Exceeded::KeyRange,
+                    )
                 })))
             }
             WriteStage::Done(result) => WriteStep::Done(result),
@@ -265,7 +270,12 @@ mod tests {
         route.answered(Attempt::Throttled(command));
         refused(
             route.next(&catalog, &HERE, NOW),
-            &ApiError::throttled(&Billing::PayPerRequest, "music"),
+            &ApiError::throttled(
+                Billing::PayPerRequest,
+                ("music", None),
+                Access::Write,
+                Exceeded::KeyRange,
+            ),
         );
     }
 

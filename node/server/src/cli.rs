@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
+use stator_admin::api::Throughput;
 
 mod admin;
 mod recover;
@@ -131,6 +132,10 @@ pub struct Dev {
     /// global index has all that was written before it is read, so that tests need not wait.
     #[arg(long)]
     pub eventual: bool,
+
+    /// Throttle requests: Ignore (never), Enforce (by the units of tables) or Strict (also by DynamoDB's limits of partitions)
+    #[arg(long, value_name = "MODE", default_value = "Ignore")]
+    pub throughput: Throughput,
 
     /// Address and port for operators, /healthz, /readyz and /metrics; port 0 takes a free one and prints it
     #[arg(long, value_name = "ADDR", default_value_t = loopback(0))]

@@ -149,6 +149,10 @@ impl Console {
                 self.show(&reset, || format!("{items} items are deleted, of {tables} tables"));
             }
             AdminCommand::AccessKey(command) => return self.access_key(command).await,
+            AdminCommand::Throughput { mode } => {
+                self.client.command(Command::SetThroughput(*mode)).await?;
+                self.done(|| format!("the mode of throughput is {mode:?}"));
+            }
             AdminCommand::RaiseLevel { to } => {
                 let status = self.client.status().await?;
                 let (from, to) = (status.feature_level, to.unwrap_or(status.possible_level));

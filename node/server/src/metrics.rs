@@ -6,6 +6,7 @@
 //! a request or a batch only changes atomics. The crates below the server do not know metrics: the threads
 //! of the server count what passes through them.
 
+mod capacity;
 mod log;
 mod replica;
 mod store;
@@ -21,6 +22,7 @@ use prometheus::{
 use stator_operation::{OPERATIONS, Operation};
 use stator_protocol::ErrorCode;
 
+pub(crate) use self::capacity::Capacity;
 pub(crate) use self::log::{LogMetrics, MeteredDir};
 pub(crate) use self::replica::{ReplicaMetrics, Replicas};
 pub(crate) use self::store::StoreMetrics;

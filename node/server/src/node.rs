@@ -45,7 +45,7 @@ use self::space::{Forecast, Space};
 use self::threads::{Incoming, Outgoing, Parts, Picture, Threads};
 use crate::cli::Storage;
 use crate::manifests::Owners;
-use crate::metrics::{Metrics, NodeMetrics, ReplicaMetrics, Replicas};
+use crate::metrics::{Capacity, Metrics, NodeMetrics, ReplicaMetrics, Replicas};
 use crate::{clock, peer, random};
 
 pub(crate) use self::environment::PARTITIONS;
@@ -199,8 +199,10 @@ impl Node {
         let space = Arc::new(Space::new(path, Arc::clone(&engine)));
         let forecast = Mutex::new(Forecast::new(Arc::clone(&space), &metrics.registry)?);
         let (events, picture, threads) = threads::start(parts, Arc::clone(&space), metrics)?;
-        let seen = Arc::clone(&picture);
-        metrics.registry.register(Box::new(Replicas::new(move || Arc::clone(&seen.load()))?))?;
+        let (seen, shared) = (Arc::clone(&picture), Shared::default());
+        let look = move || Arc::clone(&seen.load());
+        metrics.registry.register(Box::new(Replicas::new(look.clone())?))?;
+        metrics.registry.register(Box::new(Capacity::new(look, shared.accounts.clone())?))?;
         let node = Self {
             id,
             events,
@@ -212,7 +214,7 @@ impl Node {
             forecast,
             metrics: metrics.replica.clone(),
             settings: Settings { keeps_streams, ..SETTINGS },
-            shared: Shared::default(),
+            shared,
             others: None,
         };
         Ok((node, threads))

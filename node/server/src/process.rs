@@ -28,6 +28,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stator_admin::DeclaredTable;
+use stator_admin::api::{self, Throughput};
+use stator_coordinator::operators::{Order, operate};
 use stator_operation::ServiceInfo;
 use tracing_subscriber::EnvFilter;
 
@@ -73,6 +75,17 @@ enum StartError {
     Tls(#[from] TlsError),
     #[error(transparent)]
     Node(#[from] node::Error),
+    #[error("cannot set --throughput: {0}")]
+    Throughput(String),
+}
+
+/// Has the cluster of `dev` enforce what its option says, whatever the data directory has.
+async fn set_throughput(node: &Node, mode: Throughput) -> Result<(), StartError> {
+    if node.look(|catalog| catalog.throughput() == mode.into()) {
+        return Ok(());
+    }
+    let set = operate(node, &Order::Command(api::Command::SetThroughput(mode))).await;
+    set.map_err(|failure| StartError::Throughput(failure.message))
 }
 
 impl StartError {
@@ -88,6 +101,7 @@ impl StartError {
             | Self::Config(_)
             | Self::Manifests(_)
             | Self::Metrics(_)
+            | Self::Throughput(_)
             | Self::Tls(_)
             | Self::Node(_) => EXIT_START,
         }
@@ -164,6 +178,7 @@ fn dev(options: &Dev) -> Result<(), StartError> {
 
     let stopped: Result<_, StartError> = workers.edge.block_on(async {
         node.ready().await;
+        set_throughput(&node, options.throughput).await?;
         let nodes = [Arc::clone(&node)];
         manifests.apply(&nodes).await;
         let tables: Vec<DeclaredTable> = manifests.tables().cloned().collect();

@@ -170,6 +170,11 @@ impl Ask {
         } else {
             KeyNumber(random.below(plan.keys))
         };
+        // Splits are to meet indexes that are being filled, and streams that begin or end.
+        if plan.splits.is_some() && random.chance(1, 8) {
+            let kind = if random.chance(2, 3) { Setting::Indexed } else { Setting::Stream };
+            return Self::Update { name, setting: kind(random.chance(3, 4)) };
+        }
         let erases = random.chance(plan.erases, 100);
         match random.below(100) {
             drawn if erases || drawn < 42 => {
@@ -312,7 +317,7 @@ fn drawn_setting(random: &mut Random) -> Setting {
         0 => Setting::Protected(true),
         1 => Setting::Protected(false),
         2 => Setting::Units(0),
-        3 => Setting::Units(random.within(1, 9)),
+        3 => Setting::Units(random.within(1, 9).pow(3) * 20),
     }
 }
 

@@ -7,9 +7,11 @@ use stator_admin::api::Command;
 use stator_coordinator::items::Sent;
 use stator_coordinator::operators::{self, Order};
 use stator_coordinator::{
-    Environment as _, Question, expiry, held, indexes, items, loads, serve, splits, tables, upkeep,
+    Environment as _, Question, expiry, held, indexes, items, loads, serve, splits, tables,
+    throughput, upkeep,
 };
 use stator_model::{Expiry, NodeId, PartitionId, TableId};
+use stator_operation::feed::Feed;
 use stator_operation::{ItemWork, Operation, Reply, Request};
 use stator_protocol::ApiError;
 use stator_replica::ReplicaHandle;
@@ -100,6 +102,7 @@ async fn serve(here: Arc<Surroundings>, from: NodeId, question: Question, bytes:
         },
         Question::Control => serve::control(here, from, bytes).await.encode(),
         Question::Catalog => serve::catalog(here).await,
+        Question::Units => throughput::answer(here, from, &bytes),
         Question::Held => held::answer(here, &bytes),
         Question::Loads => loads::answer(here, &bytes),
         Question::Feed => serve::feed(here, from, bytes).await.encode(),
@@ -124,6 +127,8 @@ pub enum Purpose {
     Feed(PartitionId, TableId),
     /// A partition is split.
     Split(PartitionId),
+    /// Feeds arrive once more, long after they were sent.
+    LateFeeds,
     /// Items that have expired are deleted.
     Expiry,
     /// The records of partitions are kept in order.
@@ -151,6 +156,17 @@ impl OwnTask {
             false
         };
         Self { purpose, task: Task::new(split) }
+    }
+
+    /// Feeds that arrive late, the newest first.
+    pub fn late_feeds(here: Arc<Surroundings>, feeds: Vec<Feed>) -> Self {
+        let take = async move {
+            for feed in feeds.into_iter().rev() {
+                indexes::take(&*here, feed).await;
+            }
+            false
+        };
+        Self { purpose: Purpose::LateFeeds, task: Task::new(take) }
     }
 
     /// A look for what has expired.

@@ -18,6 +18,7 @@ pub mod progress;
 pub mod ranges;
 pub mod registers;
 pub mod replicas;
+pub mod splits;
 pub mod staleness;
 pub mod statistics;
 
@@ -37,6 +38,7 @@ pub struct Watch {
     applied: applied::Watch,
     log: log_keeps::Watch,
     prefixes: prefixes::Watch,
+    splits: splits::Watch,
     largest: u64,
     has_peers: bool,
     /// What it is about to apply, if it has peers.
@@ -97,6 +99,7 @@ impl Watch {
     /// If the log forgot something.
     pub fn recovered(&mut self, recovered: &Recovered) -> Verdict {
         self.applied.restarted();
+        self.splits.restarted();
         self.prefixes.restarted(recovered)?;
         self.log.recovered(recovered)
     }
@@ -104,11 +107,12 @@ impl Watch {
     /// The core, whose catalog is this, hands records out.
     ///
     /// # Errors
-    /// If they name a tablet that was named before.
+    /// If they name a tablet that was named before, or lose the child of a split.
     pub fn handed_to_log(&mut self, records: &[Record], catalog: &Catalog) -> Verdict {
         if self.has_peers {
             self.members.handed_to_log(records, catalog);
         }
+        self.splits.handed_to_log(records)?;
         self.prefixes.minted(records)
     }
 
@@ -151,8 +155,9 @@ impl Watch {
     /// A picture is about to be shown.
     ///
     /// # Errors
-    /// If its catalog has gaps.
+    /// If its catalog has gaps, or its replicas overlap.
     pub fn published(&mut self, picture: &Published) -> Verdict {
+        splits::hold(picture)?;
         ranges::hold(&picture.catalog)
     }
 

@@ -31,6 +31,7 @@ pub mod random;
 pub mod run;
 pub mod task;
 pub mod trace;
+pub mod units;
 pub mod violation;
 pub mod world;
 

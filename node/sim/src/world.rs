@@ -22,6 +22,7 @@ mod weights;
 use std::collections::BTreeSet;
 
 use stator_model::{NodeId, UnixMillis};
+use stator_operation::feed::Feed;
 use stator_protocol::ErrorCode;
 
 pub use self::summary::Summary;
@@ -62,6 +63,8 @@ pub struct World<'a> {
     away: BTreeSet<(NodeId, UnixMillis)>,
     writes: u64,
     flights: u64,
+    /// Feeds that arrive once more at the end.
+    late_feeds: Vec<Feed>,
     /// How many nodes may still be doomed.
     dooms: u64,
     /// When the next thing goes wrong between nodes.
@@ -123,6 +126,7 @@ impl<'a> World<'a> {
             away: BTreeSet::new(),
             writes: 0,
             flights: 0,
+            late_feeds: Vec::new(),
             dooms: plan.lives,
             trouble_at: 0,
             is_calm: false,

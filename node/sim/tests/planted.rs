@@ -16,7 +16,7 @@ use std::sync::{Mutex, PoisonError};
 
 use stator_model::planted::{Defect, arm};
 use stator_sim::violation::Violation;
-use stator_sim::{Plan, forming, replay, run};
+use stator_sim::{Plan, forming, replay, run, units};
 
 /// Seeds of each world that are tried. Every day there are fewer, and all defects were found by 2,000; what a
 /// change of the program moves beyond them is no reason to fail.
@@ -29,10 +29,11 @@ Whoever looks for defects must find them, or proves nothing. So each of these ca
 rule, at the place where that rule is kept; there the code says `planted!(Name)`. Only a build with `--cfg planted` has
 them, never a release. `make planted` arms one after the other and runs the simulator until a check finds it.
 
-The last column names the run: of a single node, of a cluster, or of nodes that are forming one, and its seed. `stopped`
-means that the node ended itself, by a check of its own, although nothing had failed; `panic` that an assertion in it did
-not hold; `replies` that a client got what cannot be; `forming` that there were two clusters, or none. Every other check
-is explained in the file of its name in `node/sim/src/invariants`. `STATOR_REWRITE=1 make planted` writes this page.
+The last column names the run and its seed: a single node, a cluster, nodes that are forming one, or the units of a
+table. `stopped` means that the node ended itself, by a check of its own, although nothing had failed; `panic` that an
+assertion in it did not hold; `replies` that a client got what cannot be; `forming` that there were two clusters, or
+none; `units` that a table got too many, or too few. Every other check is explained in the file of its name in
+`node/sim/src/invariants`. `STATOR_REWRITE=1 make planted` writes this page.
 
 | defect | what is done wrong | found by | run |
 |---|---|---|---|
@@ -41,6 +42,7 @@ is explained in the file of its name in `node/sim/src/invariants`. `STATOR_REWRI
 /// What a seed decides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum World {
+    Units,
     Forming,
     Node,
     Cluster,
@@ -48,11 +50,12 @@ enum World {
 
 impl World {
     /// All of them; those first that take least.
-    const ALL: [Self; 3] = [Self::Forming, Self::Node, Self::Cluster];
+    const ALL: [Self; 4] = [Self::Forming, Self::Units, Self::Node, Self::Cluster];
 
     const fn name(self) -> &'static str {
         match self {
             Self::Forming => "forming",
+            Self::Units => "units",
             Self::Node => "node",
             Self::Cluster => "cluster",
         }
@@ -60,7 +63,7 @@ impl World {
 
     fn plan(self, seed: u64) -> Option<Plan> {
         match self {
-            Self::Forming => None,
+            Self::Forming | Self::Units => None,
             Self::Node => Some(Plan::drawn(seed)),
             Self::Cluster => Some(Plan::cluster(seed)),
         }
@@ -78,6 +81,7 @@ struct Finding {
 impl Finding {
     fn by(defect: Defect, world: World, seed: u64) -> Option<Self> {
         let violation = match world.plan(seed) {
+            None if world == World::Units => units::run(seed).err(),
             None => forming::run(seed).err(),
             Some(plan) => run(&plan).err().map(|failure| failure.violation),
         };

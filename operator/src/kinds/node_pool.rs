@@ -11,6 +11,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use stator_admin::api::Throughput;
 
 use super::crd::{Column, Rule};
 
@@ -55,6 +56,9 @@ pub struct NodePoolSpec {
     /// as soon as all nodes run the new version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hold_feature_level: Option<bool>,
+    /// Which limits of throughput the nodes enforce.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub throughput: Option<Throughput>,
     /// The image of nodes; the one that the operator is configured with if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]

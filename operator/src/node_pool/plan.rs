@@ -107,6 +107,13 @@ pub(super) fn plan(Wanted { sets: wanted, spec }: Wanted<'_>, observed: &Observe
     let verdict = verdict.or(restarted.verdict).or_else(|| cluster.and_then(degraded));
     let is_well = verdict.is_none() && spec.hold_feature_level != Some(true);
     actions.extend(cluster.filter(|_| is_well).and_then(level::raise));
+    let mode = spec.throughput.filter(|mode| {
+        verdict.is_none() && cluster.is_some_and(|it| it.status.throughput != *mode)
+    });
+    actions.extend(mode.map(|mode| PoolAction::Command {
+        node: "the cluster".to_owned(),
+        command: Command::SetThroughput(mode),
+    }));
     let grown = storage::grow(&spec.storage.size.0, observed);
     actions.extend(grown.actions);
     let verdict = verdict.or(grown.verdict).or_else(|| cluster.and_then(full));
@@ -138,6 +145,7 @@ pub(super) const fn describe(command: Command) -> &'static str {
         | Command::Lead(_)
         | Command::Prefer(_)
         | Command::Split(_) => "changes",
+        Command::SetThroughput(_) => "enforces throughput as spec.throughput says",
         Command::RaiseLevel(_) => "writes from now on what nodes of an older version cannot read",
     }
 }

@@ -60,7 +60,7 @@ pub(super) fn decide<'a>(
 }
 
 /// How far a table is on its way to what its object says.
-pub(super) fn progress(there: &api::Table) -> Verdict {
+pub(super) fn progress(object: &Table, there: &api::Table) -> Verdict {
     if there.status != TableStatus::Active {
         let text = format!("the table is {}", there.status.name());
         return Verdict::reconciling(Reason::TableChanging, text);
@@ -75,6 +75,18 @@ pub(super) fn progress(there: &api::Table) -> Verdict {
         return Verdict::reconciling(Reason::TableChanging, text);
     }
     let text = format!("the table serves; partitions: {}", there.partitions);
+    let least = object
+        .spec
+        .table
+        .partitioning
+        .as_ref()
+        .and_then(|it| usize::try_from(it.min_partitions?).ok());
+    if let Some(least) = least.filter(|least| there.partitions < *least) {
+        return Verdict::reconciling(
+            Reason::TableChanging,
+            format!("{text}, being split into {least}"),
+        );
+    }
     Verdict::ready(Reason::TableActive, text)
 }
 

@@ -98,7 +98,7 @@ fn a_table_of_clients_is_taken_over_only_if_the_object_says_so() {
 
 #[test]
 fn a_table_is_ready_once_all_its_partitions_and_indexes_serve() {
-    let reason = |table: &api::Table| progress(table).reason;
+    let reason = |table: &api::Table| progress(&object(json!({})), table).reason;
     let mut table = own();
     assert_eq!(reason(&table), Reason::TableActive);
     table.indexes = vec![api::Index { name: "by-day".to_owned(), partitions_left: 1 }];

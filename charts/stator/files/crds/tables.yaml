@@ -292,8 +292,17 @@ spec:
               partitioning:
                 description: How the table is cut into partitions.
                 properties:
+                  maxPartitionBytes:
+                    description: >-
+                      A partition of the table or of a global index is split when its items have more
+                      bytes than this, such as `512Mi`. `10Gi` if absent.
+                    maxLength: 8
+                    pattern: ^[1-9][0-9]{0,5}[MG]i?$
+                    type: string
                   minPartitions:
-                    description: The table begins with so many partitions and never has fewer.
+                    description: >-
+                      The table begins with so many partitions. If it has fewer, they are split until
+                      it has so many. Partitions never merge.
                     format: int64
                     maximum: 1024.0
                     minimum: 1.0

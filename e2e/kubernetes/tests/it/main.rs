@@ -5,6 +5,7 @@
 
 mod accept;
 mod app;
+mod capacity;
 mod chart;
 mod claims;
 mod counters;

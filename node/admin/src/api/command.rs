@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use stator_model::{NodeId, PartitionId};
 
-use super::{Id, NodeState};
+use super::{Id, NodeState, Throughput};
 
 /// A command, in JSON an object with one field that says which: `{"remove": {"node": "n3", "generation": 7}}`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +25,8 @@ pub enum Command {
     Split(Split),
     /// Let nodes write what is newer. There is no way back.
     RaiseLevel(RaiseLevel),
+    /// Enforce these limits of throughput.
+    SetThroughput(Throughput),
 }
 
 /// See [`Command::SetState`].

@@ -6,7 +6,7 @@ use stator_admin::api::{
     Addresses, Cancel, CatalogRole, Command, Counts, DeclareTable, Failure, Fate, Id, Index, Lead,
     Move, Node, NodeState, Nodes, Owner, Partition, Partitions, Prefer, RaiseLevel, Reason,
     Refused, ReleaseTable, Remove, ReplicaChange, SetState, Split, Status, Table, TableStatus,
-    Tables, Usage,
+    Tables, Throughput, Usage,
 };
 use stator_model::{NodeId, PartitionId};
 
@@ -31,12 +31,13 @@ fn answers_are_this_json() {
         node: node(1),
         feature_level: 2,
         possible_level: 3,
+        throughput: Throughput::Enforce,
         catalog_leader: None,
         partitions: Counts { total: 4, under_replicated: 3, without_leader: 2, changing: 1 },
     };
     is(
         &status,
-        r#"{"cluster":"00112233445566778899aabbccddeeff","node":"n1","featureLevel":2,"possibleLevel":3,"catalogLeader":null,"partitions":{"total":4,"underReplicated":3,"withoutLeader":2,"changing":1}}"#,
+        r#"{"cluster":"00112233445566778899aabbccddeeff","node":"n1","featureLevel":2,"possibleLevel":3,"throughput":"Enforce","catalogLeader":null,"partitions":{"total":4,"underReplicated":3,"withoutLeader":2,"changing":1}}"#,
     );
     let described = Node {
         id: node(u64::MAX - 1),
@@ -104,6 +105,7 @@ fn commands_are_this_json() {
         &Command::Split(Split { partition: three, epoch: 5 }),
         r#"{"split":{"partition":"p3","epoch":5}}"#,
     );
+    is(&Command::SetThroughput(Throughput::Strict), r#"{"setThroughput":"Strict"}"#);
     is(&Command::RaiseLevel(RaiseLevel { from: 2, to: 3 }), r#"{"raiseLevel":{"from":2,"to":3}}"#);
 }
 

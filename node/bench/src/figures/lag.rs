@@ -107,25 +107,48 @@ fn is_indexed(session: &mut Session, name: &str) -> Result<bool> {
     Ok(reply.body.starts_with(br#"{"Count":1"#))
 }
 
-/// Reads the one shard of the table's stream on, from now.
+/// Reads the table's stream: its first shard, and those that follow when the load has split the table.
 fn reader(session: &mut Session) -> Result<Look> {
     let table = ask(session, "DescribeTable", &format!(r#""TableName":"{TABLE}""#))?;
     let stream = text(&table, "/Table/LatestStreamArn");
-    let described = ask(session, "DescribeStream", &format!(r#""StreamArn":"{stream}""#))?;
-    let shard = text(&described, "/StreamDescription/Shards/0/ShardId");
-    let from =
-        format!(r#""StreamArn":"{stream}","ShardId":"{shard}","ShardIteratorType":"LATEST""#);
-    let iterator = ask(session, "GetShardIterator", &from)?;
-    let mut iterator = text(&iterator, "/ShardIterator");
+    let mut shards = open_shards(session, &stream, None)?;
     Ok(Box::new(move |session, name| {
-        let page = ask(session, "GetRecords", &format!(r#""ShardIterator":"{iterator}""#))?;
-        iterator = text(&page, "/NextShardIterator");
-        let records = page.pointer("/Records").and_then(Value::as_array);
-        let is_it = |record: &Value| {
-            record.pointer("/dynamodb/NewImage/name/S").and_then(Value::as_str) == Some(name)
-        };
-        Ok(records.is_some_and(|records| records.iter().any(is_it)))
+        let mut is_found = false;
+        for (shard, iterator) in std::mem::take(&mut shards) {
+            let page = ask(session, "GetRecords", &format!(r#""ShardIterator":"{iterator}""#))?;
+            let mut records = page.get("Records").and_then(Value::as_array).into_iter().flatten();
+            is_found |= records
+                .any(|it| it.pointer("/dynamodb/NewImage/name/S").is_some_and(|it| it == name));
+            match page.get("NextShardIterator").and_then(Value::as_str) {
+                Some(next) => shards.push((shard, next.to_owned())),
+                None => shards.extend(open_shards(session, &stream, Some(&shard))?),
+            }
+        }
+        Ok(is_found)
     }))
+}
+
+/// The shards with this parent, each with an iterator at its start.
+fn open_shards(
+    session: &mut Session,
+    stream: &str,
+    parent: Option<&str>,
+) -> Result<Vec<(String, String)>> {
+    let described = ask(session, "DescribeStream", &format!(r#""StreamArn":"{stream}""#))?;
+    let shards = described
+        .pointer("/StreamDescription/Shards")
+        .and_then(Value::as_array)
+        .into_iter()
+        .flatten();
+    let children = shards.filter(|it| it.get("ParentShardId").and_then(Value::as_str) == parent);
+    let open = |shard: &Value| {
+        let id = text(shard, "/ShardId");
+        let from = format!(
+            r#""StreamArn":"{stream}","ShardId":"{id}","ShardIteratorType":"TRIM_HORIZON""#
+        );
+        Ok((id, text(&ask(session, "GetShardIterator", &from)?, "/ShardIterator")))
+    };
+    children.map(open).collect()
 }
 
 fn ask(session: &mut Session, operation: &'static str, members: &str) -> Result<Value> {

@@ -526,6 +526,7 @@ fn nothing_is_in_a_catalog_that_was_never_formed() {
 fn keys_of_records_are_golden() {
     let key = |change: &Change| change.encode(FeatureLevel::NODES).0;
     let meta = Meta {
+        throughput: stator_model::ThroughputMode::Ignore,
         cluster: [0; 16],
         node: NodeId::new(1),
         replica: ReplicaId::new(1),

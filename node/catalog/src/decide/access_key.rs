@@ -27,7 +27,7 @@ impl Catalog {
                 self.access_key(id.as_str()).map(|_| Change::RemoveAccessKey(id.clone()))
             }
         };
-        Ok(Decision { changes: Vec::from_iter(change), outcome: Outcome::AccessKeys })
+        Ok(Decision { changes: Vec::from_iter(change), outcome: Outcome::Set })
     }
 }
 

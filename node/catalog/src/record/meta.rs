@@ -1,7 +1,7 @@
 //! The record of the catalog itself.
 
 use bytes::Bytes;
-use stator_model::{NodeId, PartitionId, ReplicaId};
+use stator_model::{NodeId, PartitionId, ReplicaId, ThroughputMode};
 
 use super::{array, open, parse, seal};
 use crate::{Error, FeatureLevel, FeatureRange, Meta, RecordKind};
@@ -54,6 +54,9 @@ mod v2 {
         pub(super) level: u32,
         #[prost(uint64, tag = "7")]
         pub(super) next_catalog_replica: u64,
+        /// 0 ignore, 1 enforce, 2 strict. Only at a level that programs without it refuse.
+        #[prost(uint32, tag = "8")]
+        pub(super) throughput: u32,
     }
 }
 
@@ -71,6 +74,7 @@ impl From<v1::Meta> for v2::Meta {
             next_partition: meta.next_partition,
             level: FeatureLevel::ONE_NODE.get(),
             next_catalog_replica: meta.replica.saturating_add(1),
+            throughput: 0,
         }
     }
 }
@@ -89,8 +93,21 @@ pub(crate) fn encode(meta: &Meta) -> Bytes {
     }
     let level = meta.level.get();
     let next_catalog_replica = meta.next_catalog_replica.get();
-    let message =
-        v2::Meta { format, cluster, node, replica, next_partition, level, next_catalog_replica };
+    let throughput = match meta.throughput {
+        ThroughputMode::Ignore => 0,
+        ThroughputMode::Enforce => 1,
+        ThroughputMode::Strict => 2,
+    };
+    let message = v2::Meta {
+        format,
+        cluster,
+        node,
+        replica,
+        next_partition,
+        level,
+        next_catalog_replica,
+        throughput,
+    };
     let is_next = cfg!(next_format) && meta.level >= FeatureLevel::NEXT;
     seal(if is_next { NEXT_VERSION } else { v2::VERSION }, &message)
 }
@@ -135,6 +152,12 @@ impl TryFrom<v2::Meta> for Meta {
             next_partition: PartitionId::new(message.next_partition),
             level,
             next_catalog_replica: ReplicaId::new(message.next_catalog_replica),
+            throughput: match message.throughput {
+                0 => ThroughputMode::Ignore,
+                1 => ThroughputMode::Enforce,
+                2 => ThroughputMode::Strict,
+                _ => return invalid("throughput"),
+            },
         })
     }
 }
@@ -143,7 +166,7 @@ impl TryFrom<v2::Meta> for Meta {
 mod tests {
     use stator_model::{NodeId, PartitionId, ReplicaId};
 
-    use super::{decode, encode};
+    use super::{ThroughputMode, decode, encode};
     use crate::{Error, FeatureLevel, Meta, RecordKind};
 
     #[test]
@@ -155,7 +178,15 @@ mod tests {
             next_partition: PartitionId::new(300),
             level: FeatureLevel::ONE_NODE,
             next_catalog_replica: ReplicaId::new(2),
+            throughput: ThroughputMode::Ignore,
         };
+        let strict = Meta {
+            level: FeatureLevel::THROUGHPUT,
+            throughput: ThroughputMode::Strict,
+            ..meta.clone()
+        };
+        assert!(encode(&strict).ends_with(b"\x30\x07\x38\x02\x40\x02"));
+        assert_eq!(decode(&encode(&strict)), Ok(strict));
         let golden = b"\x01\x08\x01\x12\x100123456789abcdef\x18\x07\x20\x01\x28\xac\x02";
         assert_eq!(encode(&meta), golden.as_slice());
         assert_eq!(decode(golden), Ok(meta.clone()));
@@ -183,7 +214,7 @@ mod tests {
         assert_eq!(decode(b"\x01\x08\x01\x28\x01\x12\x01x"), field("cluster"));
         let level = |raw| Err(Error::UnknownLevel { level: FeatureLevel::new(raw) });
         assert_eq!(decode(b"\x02\x08\x01\x28\x01"), level(0));
-        assert_eq!(decode(b"\x02\x08\x01\x28\x01\x30\x07"), level(7));
+        assert_eq!(decode(b"\x02\x08\x01\x28\x01\x30\x08"), level(8));
         let first =
             b"\x02\x08\x01\x12\x100123456789abcdef\x18\x07\x20\x01\x28\xac\x02\x30\x01\x38\x05";
         assert_eq!(decode(first), field("level"));

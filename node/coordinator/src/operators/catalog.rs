@@ -49,6 +49,7 @@ pub(super) fn to_catalog(command: Command) -> Result<CatalogCommand, PartitionCo
             from: FeatureLevel::new(it.from),
             to: FeatureLevel::new(it.to),
         }),
+        Command::SetThroughput(mode) => CatalogCommand::SetThroughput(mode.into()),
         Command::Split(split) => return Err(PartitionCommand::Split(split)),
         Command::Lead(lead) => return Err(PartitionCommand::Lead(lead)),
     })
@@ -86,6 +87,7 @@ pub(super) fn is_so(catalog: &Catalog, command: Command) -> bool {
         Command::Split(it) => catalog.partition(it.partition.0).is_some_and(|partition| {
             partition.split.is_some() && partition.epoch.get() == it.epoch
         }),
+        Command::SetThroughput(mode) => catalog.throughput() == mode.into(),
         Command::Lead(_) => false,
     }
 }

@@ -12,20 +12,23 @@ use futures_util::future::join;
 use stator_admin::api::{Id, Split};
 use stator_capacity::Heat;
 use stator_catalog::{Catalog, PartitionDescription};
-use stator_model::{PartitionId, TableDescription};
+use stator_model::{Access, Billing, PartitionId, TableDescription, ThroughputMode};
 use stator_replica::ReplicaHandle;
 
 use crate::operators::{Order, operate};
-use crate::{Environment, Noted, RETRY_AFTER};
+use crate::{Environment, Noted, RETRY_AFTER, throughput};
 
 /// How long a window of load is, and how often partitions are judged.
 const WINDOW: Duration = Duration::from_secs(5);
 /// The size above which a partition is split, unless its table names another.
 const PARTITION_BYTES: u64 = 10 << 30;
-/// Heat gives a table so many partitions for each node: more would spread nothing.
+/// Heat gives a table so many partitions for each node: more would spread nothing, unless each partition has a limit.
 const HOT_PARTITIONS_A_NODE: usize = 4;
 /// Neither heat nor size give a table more than so many for each node.
 const PARTITIONS_A_NODE: usize = 1_000;
+
+/// Provisioned units give a table at most so many partitions before heat asks for them.
+const PARTITIONS_FOR_UNITS: u64 = 64;
 
 /// Why a partition is split.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -132,7 +135,9 @@ fn by_heat(
     heat: &Heat,
 ) -> Option<Bytes> {
     let border = heat.border(&partition.range, !table.local_indexes.is_empty());
-    border.filter(|_| has_fewer(catalog, table, HOT_PARTITIONS_A_NODE))
+    let is_strict = catalog.throughput() == ThroughputMode::Strict;
+    let each = if is_strict { PARTITIONS_A_NODE } else { HOT_PARTITIONS_A_NODE };
+    border.filter(|_| has_fewer(catalog, table, each))
 }
 
 /// An index goes by the limit of its table.
@@ -152,8 +157,7 @@ fn has_fewer(catalog: &Catalog, table: &TableDescription, each: usize) -> bool {
 /// Whether a table lacks partitions, and this one is among the widest. All nodes pick the same ones, so that the table gets no more than it lacks.
 fn is_next_for_count(catalog: &Catalog, table: &TableDescription, id: PartitionId) -> bool {
     let partitions = catalog.partitions_of(table.id);
-    let least = table.settings.min_partitions.map_or(0, |least| least.get() as usize);
-    let lacking = least.saturating_sub(partitions.len());
+    let lacking = least_partitions(catalog, table).saturating_sub(partitions.len());
     if lacking == 0 {
         return false;
     }
@@ -163,4 +167,18 @@ fn is_next_for_count(catalog: &Catalog, table: &TableDescription, id: PartitionI
     let Some((Reverse(widest), _)) = widths.first().copied() else { return false };
     // The halves of the widest come before what is narrower than they are.
     widths.iter().take(lacking).any(|(Reverse(width), it)| *it == id && *width > widest.div_ceil(2))
+}
+
+/// How many partitions a table is to have: as many as its owner has declared and, if each has a limit, enough for its units.
+fn least_partitions(catalog: &Catalog, table: &TableDescription) -> usize {
+    let billing = throughput::subject(catalog, table.id)
+        .map(|(table, index)| index.map_or(table.billing, |it| it.billing));
+    let for_units = match billing.filter(|_| catalog.throughput() == ThroughputMode::Strict) {
+        Some(Billing::Provisioned { read, write }) => read
+            .div_ceil(Access::Read.partition_units())
+            .max(write.div_ceil(Access::Write.partition_units())),
+        Some(Billing::PayPerRequest) | None => 0,
+    };
+    let declared = table.settings.min_partitions.map_or(0, |least| least.get() as usize);
+    declared.max(usize::try_from(for_units.min(PARTITIONS_FOR_UNITS)).unwrap_or(0))
 }

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use prost::Message;
-use stator_model::{ItemView as _, binary};
-use stator_protocol::{ApiError, ErrorCode};
+use stator_model::{Access, Exceeded, ItemView as _, binary};
+use stator_protocol::{ApiError, ErrorCode, ThrottlingReason};
 
 use super::Error;
 
@@ -15,8 +15,12 @@ pub(super) struct RefusalMessage {
     message: Option<String>,
     #[prost(bytes = "bytes", optional, tag = "3")]
     item: Option<Bytes>,
-    #[prost(string, repeated, tag = "4")]
-    throttled: Vec<String>,
+    /// The resource that throttles.
+    #[prost(string, optional, tag = "4")]
+    throttled: Option<String>,
+    /// Why. Older nodes throttle only writes, and send none.
+    #[prost(string, optional, tag = "5")]
+    reason: Option<String>,
 }
 
 /// The codes by their numbers, counted from 1.
@@ -79,7 +83,8 @@ pub(super) fn message(error: &ApiError) -> RefusalMessage {
         code: number(error.code()),
         message: error.message().map(str::to_owned),
         item: error.item().map(bytes),
-        throttled: error.throttled_resources().to_vec(),
+        throttled: error.throttling_reason().map(|it| it.resource.clone()),
+        reason: error.throttling_reason().map(|it| it.reason.clone()),
     }
 }
 
@@ -91,16 +96,20 @@ pub(super) fn error(message: RefusalMessage, may_show: bool) -> Result<ApiError,
     if message.item.is_some() && !shows {
         return Err(Error::Field("item"));
     }
-    let may_wait = matches!(
-        code,
-        ErrorCode::ThrottlingException | ErrorCode::ProvisionedThroughputExceededException
-    );
-    if !message.throttled.is_empty() && !may_wait {
-        return Err(Error::Field("throttled"));
-    }
+    let reason = message.throttled.map(|resource| match message.reason {
+        Some(reason) => ThrottlingReason { reason, resource },
+        None if code == ErrorCode::ThrottlingException => {
+            ThrottlingReason::new(resource, Access::Write, Exceeded::KeyRange)
+        }
+        None => ThrottlingReason::new(resource, Access::Write, Exceeded::Provisioned),
+    });
     let item = message.item.map(binary::parse_attributes).transpose();
     let item = item.map_err(|source| Error::Attributes { field: "item", source })?;
-    Ok(ApiError::from_parts(code, message.message, item, message.throttled))
+    let error = ApiError::from_parts(code, message.message, item, reason);
+    if error.throttling_reason().is_some() && !error.is_throttled() {
+        return Err(Error::Field("throttled"));
+    }
+    Ok(error)
 }
 
 #[cfg(test)]
@@ -113,10 +122,17 @@ mod tests {
     fn every_code_has_a_number_of_its_own_and_comes_back() {
         for (at, code) in (1..).zip(CODES) {
             assert_eq!(number(code), at);
-            let sent = ApiError::from_parts(code, Some("text".to_owned()), None, Vec::new());
+            let sent = ApiError::from_parts(code, Some("text".to_owned()), None, None);
             assert_eq!(error(message(&sent), false), Ok(sent));
         }
-        let throttled = ApiError::index_throttled(&Billing::PayPerRequest, "music", "by-artist");
+        let throttled = ApiError::throttled(
+            Billing::PayPerRequest,
+            ("music", Some("by-artist")),
+            Access::Write,
+            Exceeded::KeyRange,
+        );
+        let older = RefusalMessage { reason: None, ..message(&throttled) };
+        assert_eq!(error(older, false), Ok(throttled.clone()));
         assert_eq!(error(message(&throttled), false), Ok(throttled.clone()));
         let wrong = RefusalMessage { code: 1, ..message(&throttled) };
         assert_eq!(error(wrong, false), Err(Error::Field("throttled")));

@@ -198,7 +198,7 @@ fn an_index_that_is_too_far_behind_holds_up_the_writes_that_it_would_have_to_hea
         Some(Answer::Done(Err(error))) => {
             assert_eq!(error.code(), ErrorCode::ThrottlingException);
             assert!(error.message().unwrap().contains("capacity of your table or index"));
-            assert_eq!(error.throttled_resources(), ["table/tab/index/by-v"]);
+            assert_eq!(error.throttling_reason().unwrap().resource, "table/tab/index/by-v");
             true
         }
         Some(Answer::Done(Ok(_)) | Answer::NotDone(..)) | None => false,

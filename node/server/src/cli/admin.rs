@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use stator_admin::api::Id;
+use stator_admin::api::{Id, Throughput};
 use stator_model::PartitionId;
 
 pub(super) const EXAMPLES: &str = "\
@@ -88,6 +88,11 @@ pub enum AdminCommand {
         from: String,
         /// The node that gets one
         to: String,
+    },
+    /// Set which limits of throughput the cluster enforces
+    Throughput {
+        /// Ignore, Enforce (the units of tables) or Strict (also DynamoDB's limits of partitions)
+        mode: Throughput,
     },
     /// Split a partition in two
     Split {

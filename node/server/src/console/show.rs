@@ -28,6 +28,7 @@ pub(super) fn status(status: &Status, nodes: &[Node], now: UnixMillis) -> String
         ("asked", name(nodes, status.node)),
         ("catalog led by", leader),
         ("feature level", level),
+        ("throughput", format!("{:?}", status.throughput)),
         ("nodes", format!("{present}, {reached} reached")),
     ];
     rows.extend(nodes.iter().filter_map(|node| {

@@ -17,7 +17,7 @@ use crate::clock;
 
 /// Only the first tables by name have their own series. Otherwise a client that creates tables in a loop could
 /// overload Prometheus.
-const TABLES: usize = 1_000;
+pub(super) const TABLES: usize = 1_000;
 
 /// The families of core and applier.
 #[derive(Clone)]

@@ -13,7 +13,7 @@ use stator_coordinator::Question;
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 10;
 
-const QUESTIONS: [Question; 10] = [
+const QUESTIONS: [Question; 11] = [
     Question::Write,
     Question::Read,
     Question::Control,
@@ -24,6 +24,7 @@ const QUESTIONS: [Question; 10] = [
     Question::Leave,
     Question::Feed,
     Question::Loads,
+    Question::Units,
 ];
 
 const fn code(question: Question) -> u8 {
@@ -38,6 +39,7 @@ const fn code(question: Question) -> u8 {
         Question::Leave => 8,
         Question::Feed => 9,
         Question::Loads => 10,
+        Question::Units => 11,
     }
 }
 

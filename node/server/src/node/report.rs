@@ -41,6 +41,7 @@ impl Node {
             node: Id(self.id),
             feature_level: meta.level.get(),
             possible_level: possible_level(catalog, meta),
+            throughput: meta.throughput.into(),
             catalog_leader: leader_of(self, PartitionId::CATALOG).map(Id),
             partitions: counts,
         })

@@ -66,7 +66,12 @@ pub(super) fn run(options: &Dev, manifests: Manifests, began: Duration) -> Resul
             global_indexes: GlobalIndexes::default(),
             streams: Streams::default(),
         };
-        Site { config, around, peer, clients: Clients::Any { eventual: options.eventual } }
+        Site {
+            config,
+            around,
+            peer,
+            clients: Clients::Any { eventual: options.eventual, throughput: options.throughput },
+        }
     };
     let sites = (0..).zip(ports).map(site).collect();
     let tables: Vec<DeclaredTable> = manifests.tables().cloned().collect();

@@ -11,13 +11,13 @@ use std::thread;
 use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
-use stator_admin::api::Membership;
+use stator_admin::api::{Membership, Throughput};
 use stator_operation::ServiceInfo;
 use tokio::runtime::Handle;
 
 use super::around::{Around, Open, Workers, abandon, listen, runtime};
 use super::signals::first_signal;
-use super::{ACCOUNT, StartError, println};
+use super::{ACCOUNT, StartError, println, set_throughput};
 use crate::at_once::AtOnce;
 use crate::cli::Serve;
 use crate::config::{self, Config};
@@ -48,7 +48,7 @@ pub(super) struct Site {
 #[derive(Clone, Copy)]
 pub(super) enum Clients {
     /// Those with any credentials. Unless it is `eventual`, a change of a table is done once it is answered.
-    Any { eventual: bool },
+    Any { eventual: bool, throughput: Throughput },
     /// Those that sign with an access key of the cluster.
     Signing,
 }
@@ -138,12 +138,15 @@ pub(super) fn run(
         }
         let (mut open, mut edges) = (Vec::new(), Vec::new());
         for ((config, clients, around), node) in arounds.into_iter().zip(&nodes) {
+            if let Clients::Any { throughput, .. } = clients {
+                set_throughput(node, throughput).await?;
+            }
             around.health.waits_for(Membership::default());
             let (limits, metrics) = (around.limits.clone(), Arc::clone(&around.metrics));
             let delay = Duration::from_secs(config.shutdown_delay_seconds.into());
             let (waited, resets) = match clients {
-                Clients::Any { eventual: false } => (nodes.clone(), true),
-                Clients::Any { eventual: true } => (Vec::new(), true),
+                Clients::Any { eventual: false, .. } => (nodes.clone(), true),
+                Clients::Any { eventual: true, .. } => (Vec::new(), true),
                 Clients::Signing => (Vec::new(), false),
             };
             let service = AtOnce::new(Arc::clone(node), waited, resets);

@@ -271,8 +271,11 @@ fn refused(
 ) -> Result<(), Violation> {
     let at = (called, returned);
     let is_held_up =
-        error.throttled_resources().iter().any(|resource| resource.contains("/index/"));
+        error.throttling_reason().is_some_and(|it| it.reason.starts_with("IndexWrite"));
     history.held_up += u64::from(is_held_up);
+    if error.throttling_reason().is_some_and(|it| it.reason.contains("ReadProvisioned")) {
+        return Ok(());
+    }
     match (ask, error.code()) {
         (Ask::Write(writing), ErrorCode::ConditionalCheckFailedException) => {
             let table = about.table.ok_or_else(|| strange(ask, "no table"))?;

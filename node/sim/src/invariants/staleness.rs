@@ -1,7 +1,7 @@
 //! **No eventually consistent read is older than its bound.** What it found was the item at some moment
 //! between [`OLDEST`] before its call and its answer, in an order that explains everything else that clients
 //! saw: it might as well be a strongly consistent read that was called earlier. And no replica would answer one
-//! that lacks what a leader showed longer ago, whether it is asked or not.
+//! that lacks what a leader showed longer ago, whether it is asked or not. None would answer a consistent read that lacks anything.
 //!
 //! That holds whichever node answers, whatever clocks do and whichever was stopped or cut off meanwhile.
 //!
@@ -88,6 +88,13 @@ impl Watch {
                 let is_there = needed.is_none_or(|(_, index)| *index <= applied);
                 ensure(is_there, NAME, || {
                     format!("{node} answers for {partition} at {time} up to {applied}: {needed:?}")
+                })?;
+            }
+            if handle.read_point(|| now) == ReadPoint::Now {
+                ensure(shown.last().is_none_or(|(_, index)| *index <= applied), NAME, || {
+                    format!(
+                        "{node} has a lease of {partition} at {time}, and another leader is beyond {applied}"
+                    )
                 })?;
             }
             if handle.is_serving() && shown.last().is_none_or(|(_, index)| *index < applied) {

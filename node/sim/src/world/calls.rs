@@ -155,7 +155,11 @@ impl World<'_> {
         let done = task.step();
         let Traces { events, calls, about, outdated, failed, strange } =
             process.around.take_traces();
+        let mut feeds = Vec::new();
         for mut event in events {
+            if let Event::Feed(request) = &event {
+                feeds.push(request.feed.clone());
+            }
             if let Event::Catalog(request) = &mut event {
                 self.names.asked(&mut self.history, self.moment, request);
                 self.epochs.asked(request);
@@ -163,6 +167,7 @@ impl World<'_> {
             process.events.push_back(event);
         }
         outdated.into_iter().for_each(|until| node.watch.forgets(until));
+        feeds.into_iter().for_each(|feed| self.keep_feed(feed));
         calls.into_iter().for_each(|call| self.call(on, call));
         if let Some(causes) = failed {
             return Err(Fallen {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use stator_coordinator::{indexes, splits};
 use stator_model::TableId;
+use stator_operation::feed::Feed;
 use stator_replica::{ReplicaHandle, feed};
 
 use super::{Fallen, World};
@@ -28,6 +29,23 @@ impl World<'_> {
             if node.own.iter().all(|own| own.purpose != Purpose::Split(parent.partition())) {
                 node.own.push(OwnTask::split(Arc::clone(&process.around), parent));
             }
+        }
+    }
+
+    /// Keeps the first feeds of a run with splits, and more of those that fill an index.
+    pub(super) fn keep_feed(&mut self, feed: Feed) {
+        let most = if feed.changes.iter().any(|change| change.at.is_none()) { 24 } else { 12 };
+        if self.plan.splits.is_some() && !self.is_calm && self.late_feeds.len() < most {
+            self.late_feeds.push(feed);
+        }
+    }
+
+    /// Has them arrive at every node, after all splits: they must change nothing.
+    pub(super) fn feed_late(&mut self) {
+        let feeds = std::mem::take(&mut self.late_feeds);
+        for node in self.nodes.iter_mut().filter(|_| !feeds.is_empty()) {
+            let here = node.process.as_ref().map(|process| Arc::clone(&process.around));
+            node.own.extend(here.map(|here| OwnTask::late_feeds(here, feeds.clone())));
         }
     }
 

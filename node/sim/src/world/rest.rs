@@ -47,6 +47,7 @@ impl World<'_> {
         self.settle()?;
         self.write_everywhere()?;
         self.settle()?;
+        self.feed_late();
         self.expire_everything()?;
         self.at_rest = true;
         let catalogs = self.sites().into_iter().map(|(_, picture, _)| &picture.catalog);

@@ -191,7 +191,9 @@ impl World<'_> {
             return;
         };
         let nth = self.random.place(catalog.partitions().count());
-        if let Some(seen) = catalog.partitions().nth(nth) {
+        // The steps that a run may take to come to rest do not grow with the partitions.
+        let has_room = catalog.partitions().count() < 16;
+        if let Some(seen) = catalog.partitions().nth(nth).filter(|_| has_room) {
             let (partition, epoch) = (Id(seen.id), seen.epoch.get());
             self.operate(Command::Split(Split { partition, epoch }));
         }

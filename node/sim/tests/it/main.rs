@@ -5,6 +5,7 @@ mod crash_points;
 mod forming;
 mod seeds;
 mod short_lives;
+mod units;
 
 /// What an environment variable says; nothing if it is absent.
 fn number(name: &str) -> Option<u64> {

@@ -5,7 +5,7 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::jiff::Timestamp;
 use stator_admin::api::{
     Addresses, CatalogRole, Command, Counts, Id, Node, NodeState, RaiseLevel, Remove, SetState,
-    Status,
+    Status, Throughput,
 };
 use stator_model::NodeId;
 
@@ -88,6 +88,7 @@ fn well(replicas: i32) -> Observed {
         node: Id(NodeId::new(1)),
         feature_level: 1,
         possible_level: 1,
+        throughput: Throughput::Enforce,
         catalog_leader: Some(Id(NodeId::new(1))),
         partitions: Counts::default(),
     };
@@ -514,4 +515,19 @@ fn nodes_write_what_is_newer_once_all_can_read_it() {
     check_for(&held, &observed, [1, 1, 1], &[], Reason::NodesReady);
     observed.pod("default-a-0").revision = Some("old".to_owned());
     check(3, &observed, [1, 1, 1], &["restart default-a-0"], Reason::NodesRestarting);
+}
+
+#[test]
+fn the_mode_of_throughput_is_set_only_if_the_pool_names_another() {
+    let (mut pool, observed) = (spec(3, ZONES), well(3));
+    pool.throughput = Some(Throughput::Enforce);
+    check_for(&pool, &observed, [1, 1, 1], &[], Reason::NodesReady);
+    pool.throughput = Some(Throughput::Strict);
+    check_for(
+        &pool,
+        &observed,
+        [1, 1, 1],
+        &["the cluster SetThroughput(Strict)"],
+        Reason::NodesReady,
+    );
 }

@@ -10,17 +10,16 @@ use stator_protocol::ApiError;
 
 /// What the service does and this server does not: operation, parameter (none for all of it), what.
 pub(crate) const DIFFERENCES: &[(&str, &str, &str)] = &[
-    ("CreateTable", "BillingMode", "stored and returned; nothing is throttled by it"),
     (
         "CreateTable",
         "GlobalSecondaryIndexes",
-        "throughput of indexes is stored and returned; nothing is throttled by it, but by an index that cannot keep up",
+        "their throughput is enforced as the [mode](capacity.md#throughput) says",
     ),
-    ("CreateTable", "OnDemandThroughput", "stored and returned; nothing is throttled by it"),
+    ("CreateTable", "OnDemandThroughput", "enforced as the [mode](capacity.md#throughput) says"),
     (
         "CreateTable",
         "ProvisionedThroughput",
-        "stored and returned, whatever DescribeLimits says; nothing is throttled by it",
+        "may exceed DescribeLimits; enforced as the [mode](capacity.md#throughput) says",
     ),
     (
         "CreateTable",
@@ -58,11 +57,11 @@ pub(crate) const DIFFERENCES: &[(&str, &str, &str)] = &[
         "GlobalSecondaryIndexUpdates",
         "an index that is deleted is not described any more, while the table is UPDATING",
     ),
-    ("UpdateTable", "OnDemandThroughput", "stored and returned; nothing is throttled by it"),
+    ("UpdateTable", "OnDemandThroughput", "enforced as the [mode](capacity.md#throughput) says"),
     (
         "UpdateTable",
         "ProvisionedThroughput",
-        "stored and returned, whatever DescribeLimits says; nothing is throttled by it",
+        "may exceed DescribeLimits; enforced as the [mode](capacity.md#throughput) says",
     ),
     ("UpdateTable", "SSESpecification", "as in CreateTable; may change as often as one likes"),
     ("UpdateTable", "TableClass", "may change as often as one likes"),
