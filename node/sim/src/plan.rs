@@ -216,7 +216,7 @@ impl Plan {
             hot_keys: random.within(1, 3),
             erases: if random.chance(1, 3) { 40 } else { 6 },
             updates: random.within(3, 9) * 10,
-            conditions: random.within(0, 7) * 10,
+            conditions: random.within(0, 9) * 10,
             keys: random.within(4, 30),
             large: random.within(20, 300),
             longest_entry: LONGEST_ENTRY,
