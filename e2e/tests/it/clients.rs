@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{env, fs, io};
 
-use stator_e2e::client::ACCESS_KEY;
+use aws_sdk_dynamodb::types::ProvisionedThroughput;
+use stator_e2e::client::{ACCESS_KEY, until_active};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::site::{Node, Site};
 use stator_e2e::wait::eventually;
@@ -183,4 +184,28 @@ async fn the_aws_sdk_for_go_works_unmodified() {
     let complaints = assert_scenario(&folder.join("scenario"), &[]).await;
     // A wrong checksum of an answer is a warning of this SDK, not an error.
     assert_eq!(complaints, "");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn boto3_sets_auto_scaling_which_outlives_all_nodes_and_whose_units_bring_partitions() {
+    let mut cluster = Cluster::start(3).await;
+    let (python, script) =
+        (client_programs().join("python"), repository().join("e2e/clients/auto_scaling.py"));
+    let endpoints: Vec<String> =
+        cluster.addresses().iter().map(|it| format!("http://{it}")).collect();
+    let run = async |task: &str, at: usize| {
+        output_of(&python, &[&script.to_string_lossy(), task], &endpoints[at], ACCESS_KEY).await
+    };
+    run("register", 0).await;
+    cluster.kill_all().await;
+    cluster.start_all_again().await;
+    let client = cluster.retrying_client();
+    until_active(&client, "scaled").await;
+    let units = ProvisionedThroughput::builder().read_capacity_units(5).write_capacity_units(2_500);
+    let update =
+        client.update_table().table_name("scaled").provisioned_throughput(units.build().unwrap());
+    update.send().await.unwrap();
+    assert_eq!(cluster.until_partitions("scaled", 3).await.len(), 3);
+    run("check", 1).await;
+    cluster.assert_sound();
 }

@@ -11,7 +11,7 @@ use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use stator_admin::api::{
     AccessKeys, Command, DeclareTable, Id, Membership, NewAccessKey, Nodes, Partition, Partitions,
-    Refused, ReleaseTable, Reset, Status, Tables,
+    Refused, ReleaseTable, Reset, ScaleUnits, Status, Tables,
 };
 use stator_model::PartitionId;
 
@@ -34,6 +34,23 @@ pub struct Client {
     pub tls: Option<Tls>,
     /// How long a node may take to be connected. The next one is tried then.
     pub connect_time: Duration,
+}
+
+/// Gets any path from a server, such as the metrics of a node or the answer of Prometheus to a query. It is bounded like all requests.
+///
+/// # Errors
+/// If the server is not reached, or its status is not 200.
+pub async fn fetch(
+    server: &str,
+    path: &str,
+    tls: Option<&Tls>,
+    connect_time: Duration,
+) -> Result<Bytes, Error> {
+    let connection = Connection::open(server, tls, connect_time).await?;
+    match connection.exchange(Method::GET, path, Bytes::new()).await? {
+        (StatusCode::OK, body) => Ok(body),
+        (status, _) => Err(Error::unexpected(server, &status)),
+    }
 }
 
 /// All requests fail if no node answers, or if one refuses.
@@ -97,6 +114,11 @@ impl Client {
     /// Has a table belong no longer to the object that declared it.
     pub async fn release_table(&self, name: &str, release: &ReleaseTable) -> Result<(), Error> {
         self.order(Method::POST, &format!("/v1/tables/{name}/release"), Some(release)).await
+    }
+
+    /// Changes the units of a table, or of an index of it.
+    pub async fn scale_table(&self, name: &str, units: &ScaleUnits) -> Result<(), Error> {
+        self.order(Method::POST, &format!("/v1/tables/{name}/scale"), Some(units)).await
     }
 
     /// The access keys that clients may use.

@@ -10,6 +10,7 @@
 //! | `GET /v1/tables`, `?after=NAME` | [`Tables`], a page of them |
 //! | `PUT /v1/tables/NAME` with a [`DeclareTable`] | `{}`, once it is decided that the table is to be so |
 //! | `POST /v1/tables/NAME/release` with a [`ReleaseTable`] | `{}`, once it is decided |
+//! | `POST /v1/tables/NAME/scale` with a [`ScaleUnits`] | `{}`, once it is decided |
 //! | `GET /v1/access-keys` | [`AccessKeys`], without their secrets |
 //! | `PUT /v1/access-keys/ID` with a [`NewAccessKey`] | `{}`, once it is decided |
 //! | `DELETE /v1/access-keys/ID` | `{}`, once it is decided; also if there is no such key |
@@ -32,6 +33,7 @@ mod access_key;
 mod command;
 mod id;
 mod refused;
+mod scaling;
 mod table;
 mod throughput;
 
@@ -39,6 +41,7 @@ pub use access_key::{AccessKey, AccessKeys, NewAccessKey, SecretKey};
 pub use command::{Cancel, Command, Lead, Move, Prefer, RaiseLevel, Remove, SetState, Split};
 pub use id::{Id, IdError, Named};
 pub use refused::{Failure, Reason, Refused};
+pub use scaling::{Policy, ScaleUnits, Scaled, Target, Units};
 pub use table::{DeclareTable, Fate, Index, Owner, ReleaseTable, Table, TableStatus, Tables};
 pub use throughput::Throughput;
 
@@ -229,6 +232,9 @@ pub struct Partition {
     /// What it holds and serves, if a node with a replica has answered.
     #[serde(default)]
     pub usage: Option<Usage>,
+    /// The size above which it is split.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_bytes: Option<u64>,
 }
 
 /// What a partition holds, and what all its replicas served in the last five seconds.

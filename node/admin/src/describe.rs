@@ -8,7 +8,7 @@ use stator_model::{
 };
 
 use crate::spec::{
-    AttributeDefinition, AttributeType, BillingMode, GlobalSecondaryIndex, KeyRole,
+    AttributeDefinition, AttributeType, AutoScaling, BillingMode, GlobalSecondaryIndex, KeyRole,
     KeySchemaElement, LocalSecondaryIndex, OnDemandThroughput, Projection, ProjectionType,
     ProvisionedThroughput, StreamSpecification, StreamViewType, TableSpec, Tag, TimeToLive,
 };
@@ -38,9 +38,14 @@ impl TableSpec {
                 .iter()
                 .map(|index| local_index(&table.key_schema, index))
                 .collect(),
-            global_secondary_indexes: table.global_indexes.iter().map(global_index).collect(),
+            global_secondary_indexes: table
+                .global_indexes
+                .iter()
+                .map(|index| global_index(table, index))
+                .collect(),
             billing_mode,
             provisioned_throughput,
+            auto_scaling: AutoScaling::describing(&table.settings.auto_scaling, None),
             deletion_protection_enabled: None,
             table_class: None,
             sse_specification: None,
@@ -99,13 +104,14 @@ fn local_index(table: &KeySchema, index: &LocalIndex) -> LocalSecondaryIndex {
     }
 }
 
-fn global_index(index: &GlobalIndex) -> GlobalSecondaryIndex {
+fn global_index(table: &TableDescription, index: &GlobalIndex) -> GlobalSecondaryIndex {
     let (_, provisioned_throughput) = billing(index.billing);
     GlobalSecondaryIndex {
         index_name: index.name.clone(),
         key_schema: key_schema(&index.key_schema),
         projection: projection(&index.projection),
         provisioned_throughput,
+        auto_scaling: AutoScaling::describing(&table.settings.auto_scaling, Some(&index.name)),
         on_demand_throughput: on_demand(index.on_demand),
     }
 }

@@ -1,5 +1,5 @@
 //! `spec` of a `Table`, as it is written. Field names are those of ACK, which are those of the API
-//! reference in camel case; `partitioning` is ours.
+//! reference in camel case; `partitioning` and `autoScaling` are ours.
 //!
 //! What is missing here is not built: it is refused as an unknown field.
 //!
@@ -15,9 +15,11 @@ use stator_model::{Encryption, EncryptionDraft, EncryptionFault, SseType, TableS
 use crate::validate::Violations;
 
 mod indexes;
+mod scaling;
 
 pub use indexes::{AttributeDefinition, AttributeType, KeyRole, KeySchemaElement};
 pub(crate) use indexes::{GlobalSecondaryIndex, LocalSecondaryIndex, Projection, ProjectionType};
+pub use scaling::{AutoScaling, ScaledUnits, ScalingMode, seconds};
 
 /// What a table is to be.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,6 +54,9 @@ pub struct TableSpec {
     /// The units a second, with PROVISIONED and only then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provisioned_throughput: Option<ProvisionedThroughput>,
+    /// How these units follow the load.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub auto_scaling: Option<AutoScaling>,
     /// Whether DeleteTable is refused; `false` if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deletion_protection_enabled: Option<bool>,
@@ -105,6 +110,7 @@ impl TableSpec {
                 Encryption::Default
             }),
             max_partition_bytes: self.partitioning.as_ref().and_then(|it| it.max_bytes(violations)),
+            auto_scaling: self.targets(violations),
             ..TableSettings::default()
         }
     }

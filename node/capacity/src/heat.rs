@@ -14,7 +14,9 @@ use crate::Window;
 /// Windows in a row that have to be hot.
 const WINDOWS: usize = 3;
 /// A window is hot above this [load](crate::Load::partitions).
-const HOT: f64 = 0.8;
+pub const HOT: f64 = 0.8;
+/// Load gives a table so many partitions for each node: more would spread nothing, unless each partition has a limit.
+pub const HOT_PARTITIONS_A_NODE: usize = 4;
 /// Thousandths of the load that each side of a border has at least.
 const SMALLER_SIDE: usize = 250;
 

@@ -14,7 +14,7 @@ mod meter;
 mod till;
 
 pub use bank::{Bank, Grant};
-pub use heat::Heat;
+pub use heat::{HOT, HOT_PARTITIONS_A_NODE, Heat};
 pub use limit::Limit;
 pub use meter::{Load, Meter, Window};
 pub use till::Till;

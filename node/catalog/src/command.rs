@@ -12,7 +12,8 @@ use stator_model::{
 use crate::access_key::ACCESS_KEYS;
 use crate::{
     AccessKeyCommand, Change, FeatureLevel, NodeCommand, NodeOutcome, NodeRefusal,
-    PartitionDescription, ReplicaCommand, ReplicaRefusal, SplitCommand, SplitRefusal,
+    PartitionDescription, ReplicaCommand, ReplicaRefusal, ScalingCommand, ScalingRefusal,
+    SplitCommand, SplitRefusal,
 };
 
 /// What the catalog is asked to do.
@@ -80,6 +81,13 @@ pub enum Command {
     Split(SplitCommand),
     /// Something about an access key.
     AccessKey(AccessKeyCommand),
+    /// Something about the auto-scaling of a table.
+    Scaling {
+        /// Its name.
+        table: String,
+        /// What is to change.
+        command: ScalingCommand,
+    },
     /// Enforce these limits of throughput.
     SetThroughput(ThroughputMode),
 }
@@ -434,6 +442,9 @@ pub enum Refusal {
     /// It was about the range of a partition.
     #[error(transparent)]
     Split(SplitRefusal),
+    /// Something about auto-scaling.
+    #[error(transparent)]
+    Scaling(#[from] ScalingRefusal),
     /// The cluster was not formed yet.
     #[error("the cluster is not formed")]
     NotFormed,

@@ -19,6 +19,7 @@ mod indexes;
 mod node;
 mod owner;
 mod replicas;
+mod scaling;
 mod split;
 mod time_to_live;
 mod update;
@@ -73,12 +74,13 @@ impl Catalog {
                 self.partition_configured(*partition, *version)
             }
             Command::IndexFilled { partition, index } => self.index_filled(*partition, *index),
-            Command::RebuildIndex { index } => self.rebuild_index(*index),
+            Command::RebuildIndex { index } => self.rebuild_index(*index, now),
             Command::PartitionDestroyed { partition } => self.partition_destroyed(*partition),
             Command::Node(command) => self.decide_node(command, now),
             Command::Replicas(command) => self.decide_replicas(*command),
             Command::Split(command) => self.decide_split(command),
             Command::AccessKey(command) => self.decide_access_key(command),
+            Command::Scaling { table, command } => self.decide_scaling(table, command, now),
             Command::SetThroughput(mode) => self.set_throughput(*mode),
         }
     }
@@ -161,11 +163,11 @@ impl Catalog {
         check_active(table)?;
         let updated = TableDescription { owner, ..update::updated(table, update, now)? };
         self.check_level(updated.settings != table.settings, level_of_settings(&updated.settings))?;
-        self.with_indexes(table, updated, &update.indexes)
+        self.with_indexes(table, updated, &update.indexes, now)
     }
 
     /// Another index takes the place of this one.
-    fn rebuild_index(&self, id: TableId) -> Result<Decision, Refusal> {
+    fn rebuild_index(&self, id: TableId, now: UnixMillis) -> Result<Decision, Refusal> {
         let indexed = self.table(&id).and_then(|index| self.table(&index.index_of?));
         let index = indexed.and_then(|it| it.global_indexes.iter().find(|index| index.id == id));
         let (table, index) = indexed.zip(index).ok_or_else(|| {
@@ -176,7 +178,7 @@ impl Catalog {
         let gone = IndexUpdate::Delete { name: index.name.clone() };
         let made = GlobalIndex { filling: None, ..index.clone() };
         let updates = [gone, IndexUpdate::Create(made)];
-        self.with_indexes(table, TableDescription::clone(table), &updates)
+        self.with_indexes(table, TableDescription::clone(table), &updates, now)
     }
 
     /// A table is this from now on, and has these indexes made or deleted.
@@ -185,11 +187,16 @@ impl Catalog {
         table: &Arc<TableDescription>,
         mut updated: TableDescription,
         updates: &[IndexUpdate],
+        now: UnixMillis,
     ) -> Result<Decision, Refusal> {
         let partitions: Vec<_> =
             self.partitions_of(table.id).iter().flat_map(|it| it.with_child()).collect();
         let made = indexes::update(&mut updated, updates, &partitions)?;
         self.check_level(made.is_some(), FeatureLevel::GLOBAL_INDEXES)?;
+        if self.check_level(true, FeatureLevel::THROUGHPUT).is_ok() {
+            indexes::note_unit_changes(table, &mut updated, now);
+        }
+        updated.settings.auto_scaling = updated.settings.auto_scaling.within(&updated);
         let stays = |id: &TableId| updated.global_indexes.iter().any(|index| index.id == *id);
         let gone = self.indexes_of(table).filter(|index| !stays(&index.id));
         let gone: Vec<_> = gone.map(|index| with_status(index, TableStatus::Deleting)).collect();

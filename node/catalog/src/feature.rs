@@ -30,7 +30,7 @@ impl FeatureLevel {
     pub const FLAT_TABLES: Self = Self(6);
     /// Partitions may be split.
     pub const SPLITS: Self = Self(7);
-    /// Throughput may be enforced.
+    /// Throughput may be enforced, and scaled.
     pub const THROUGHPUT: Self = Self(7);
 
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.

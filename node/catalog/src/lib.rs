@@ -47,6 +47,7 @@ mod partition;
 mod placement;
 mod record;
 mod replicas;
+mod scaling;
 mod split;
 
 pub use access_key::{AccessKey, AccessKeyCommand, AccessKeyError, AccessKeyId, Secret};
@@ -62,4 +63,5 @@ pub use node::{Addresses, CatalogRole, Generation, NodeDescription, NodeState};
 pub use partition::{Meta, PartitionDescription, PlannedSplit, ReplicaChange};
 pub use placement::REPLICAS;
 pub use replicas::{ReplicaCommand, ReplicaRefusal};
+pub use scaling::{ScalingCommand, ScalingRefusal, TargetUpdate};
 pub use split::{SplitCommand, SplitRefusal};

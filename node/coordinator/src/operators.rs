@@ -7,8 +7,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use stator_admin::api::{Command, DeclareTable, Failure, Lead, Reason, ReleaseTable};
-use stator_catalog::{Catalog, Command as CatalogCommand, SplitCommand};
+use stator_admin::api::{Command, DeclareTable, Failure, Lead, Reason, ReleaseTable, ScaleUnits};
+use stator_catalog::{Catalog, Command as CatalogCommand, ScalingCommand, SplitCommand};
 use stator_model::{Epoch, LogIndex, NodeId, PartitionId};
 use stator_operation::Operation;
 use stator_protocol::ApiError;
@@ -75,6 +75,7 @@ pub async fn operate(here: &impl Environment, order: &Order) -> Result<(), Failu
         | Order::SplitAt(..)
         | Order::ReleaseChild(_)
         | Order::ReleaseTable(..)
+        | Order::ScaleTable(..)
         | Order::PutAccessKey(..)
         | Order::DeleteAccessKey(_) => PartitionId::CATALOG,
     };
@@ -140,6 +141,11 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
         Order::ReleaseTable(name, release) => {
             return follow_object(here, name, TableOrder::Release(release), deadline).await;
         }
+        Order::ScaleTable(name, ScaleUnits { index, from, to }) => {
+            let (from, to) = ((from.read, from.write), (to.read, to.write));
+            let command = ScalingCommand::Units { index: index.clone(), from, to };
+            Ok(CatalogCommand::Scaling { table: name.clone(), command })
+        }
         Order::PutAccessKey(id, new) => access_key::put(id, new),
         Order::DeleteAccessKey(id) => access_key::delete(id),
         Order::SplitAt(split, border) => Ok(CatalogCommand::Split(SplitCommand::Begin {
@@ -162,6 +168,7 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
         Order::ReleaseChild(_)
         | Order::DeclareTable(..)
         | Order::ReleaseTable(..)
+        | Order::ScaleTable(..)
         | Order::PutAccessKey(..)
         | Order::DeleteAccessKey(_) => false,
     };

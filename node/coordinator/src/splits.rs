@@ -20,7 +20,7 @@ use crate::{Environment, indexes};
 
 mod due;
 
-pub use self::due::{SplitCause, watch};
+pub use self::due::{SplitCause, max_bytes, watch};
 
 /// How long a step has to show before it is taken again.
 const AGAIN_AFTER: Duration = Duration::from_millis(100);

@@ -158,7 +158,8 @@ const fn depends_on_tables(request: &Request) -> bool {
             Look::DescribeTimeToLive(_)
             | Look::DescribeContinuousBackups(_)
             | Look::ListTagsOfResource(_)
-            | Look::ListStreams(_),
+            | Look::ListStreams(_)
+            | Look::Scaling(_),
         )
         | Request::DescribeTable(_)
         | Request::ListTables(_) => true,
@@ -237,15 +238,17 @@ async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply
         // These answer nothing of the table.
         Alteration::UpdateTimeToLive(_)
         | Alteration::TagResource(_)
-        | Alteration::UntagResource(_) => (None, None),
+        | Alteration::UntagResource(_)
+        | Alteration::Scaling(_) => (None, None),
     };
     let command = alteration.validate(here.service())?;
     let table = decide(here, command, |refusal| alteration.refused(refusal)).await?;
     let described = described(here, table, held.unwrap_or_default());
-    Ok(alteration.reply(match before {
+    let described = match before {
         Some(before) => described.changed_from(before),
         None => described,
-    }))
+    };
+    Ok(alteration.reply(described, here.service()))
 }
 
 /// Whether a table may be changed through the API.

@@ -12,6 +12,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use crate::scaling::AutoScaling;
 use crate::{
     Billing, BillingUpdate, DescriptionVersion, GlobalIndex, HashSecret, IndexUpdate, KeyAttribute,
     KeySchema, LocalIndex, OnDemandUpdate, Projection, Stream, StreamUpdate, StreamView,
@@ -154,11 +155,12 @@ impl TableDefinition {
         let stream = Some(self.stream).filter(|view| *view != table.stream().map(|it| it.view));
         let expiry = Some(&self.expiry_attribute)
             .filter(|attribute| attribute.as_deref() != table.expiry_attribute());
+        let scaling = &self.settings.auto_scaling;
+        let billing = scaling.billing(self.billing, table, None);
         Ok(TableUpdate {
-            billing: (self.billing != table.billing)
-                .then_some(BillingUpdate::Declared(self.billing)),
+            billing: (billing != table.billing).then_some(BillingUpdate::Declared(billing)),
             warm: WarmUpdate::default(),
-            indexes: index_updates(&self.global_indexes, &table.global_indexes),
+            indexes: index_updates(&self.global_indexes, scaling, table),
             stream: stream.map(StreamUpdate::Declared),
             time_to_live: expiry.cloned().map(TimeToLiveUpdate::Declared),
             settings,
@@ -189,7 +191,12 @@ fn in_order(projection: &Projection) -> Projection {
 
 /// What is next so that global indexes are as they are wanted: one is deleted, or else one is made. With another key or
 /// projection an index is another one.
-fn index_updates(wanted: &[GlobalIndex], are: &[GlobalIndex]) -> Vec<IndexUpdate> {
+fn index_updates(
+    wanted: &[GlobalIndex],
+    scaling: &AutoScaling,
+    table: &TableDescription,
+) -> Vec<IndexUpdate> {
+    let are = &table.global_indexes;
     let is_same = |left: &GlobalIndex, right: &GlobalIndex| {
         left.name == right.name
             && left.key_schema == right.key_schema
@@ -204,18 +211,16 @@ fn index_updates(wanted: &[GlobalIndex], are: &[GlobalIndex]) -> Vec<IndexUpdate
     };
     let both =
         wanted.iter().filter_map(|index| Some((index, are.iter().find(|it| is_same(it, index))?)));
-    let others = both
-        .filter(|(wanted, is)| (wanted.billing, wanted.on_demand) != (is.billing, is.on_demand));
-    let bill = |(index, _): (&GlobalIndex, _)| IndexUpdate::Bill {
-        name: index.name.clone(),
-        units: match index.billing {
-            Billing::PayPerRequest => None,
-            Billing::Provisioned { read, write } => Some((read, write)),
-        },
-        on_demand: OnDemandUpdate::declared(index.on_demand),
-        warm: WarmUpdate::default(),
+    let bill = |(wanted, is): (&GlobalIndex, &GlobalIndex)| {
+        let billing = scaling.billing(wanted.billing, table, Some(&wanted.name));
+        ((billing, wanted.on_demand) != (is.billing, is.on_demand)).then(|| IndexUpdate::Bill {
+            name: wanted.name.clone(),
+            units: billing.units(),
+            on_demand: OnDemandUpdate::declared(wanted.on_demand),
+            warm: WarmUpdate::default(),
+        })
     };
-    next.into_iter().chain(others.map(bill)).collect()
+    next.into_iter().chain(both.filter_map(bill)).collect()
 }
 
 /// A key as errors show it.

@@ -13,7 +13,8 @@
 
 use crate::{
     AttributeMap, Billing, DescriptionVersion, Item, ItemView, KeyAttribute, KeyAttributes,
-    KeySchema, Location, OnDemandCaps, PartitionId, Projection, TableDescription, TableId, Warmth,
+    KeySchema, Location, OnDemandCaps, PartitionId, Projection, TableDescription, TableId,
+    UnitChanges, Warmth,
 };
 
 /// A global secondary index of a table.
@@ -29,6 +30,8 @@ pub struct GlobalIndex {
     pub projection: Projection,
     /// How it is paid for: as its table is, with units of its own.
     pub billing: Billing,
+    /// When these units were changed.
+    pub unit_changes: UnitChanges,
     /// The most that it may be asked for on demand.
     pub on_demand: OnDemandCaps,
     /// What it was made ready for, or needed once, beyond what its billing says now.
@@ -106,6 +109,7 @@ mod tests {
             billing: Billing::PayPerRequest,
             on_demand: OnDemandCaps::default(),
             warm: None,
+            unit_changes: UnitChanges::default(),
             filling: None,
         };
         let global_indexes = vec![index];

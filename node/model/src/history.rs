@@ -41,12 +41,8 @@ impl Warmth {
 pub struct TableHistory {
     /// When it was last made on demand; `None` if it never was.
     pub on_demand: Option<UnixMillis>,
-    /// When provisioned units last went up.
-    pub increase: Option<UnixMillis>,
-    /// When provisioned units last went down.
-    pub decrease: Option<UnixMillis>,
-    /// How often they did on the UTC day of [`decrease`](Self::decrease).
-    pub decreases: u32,
+    /// The changes of its provisioned units.
+    pub units: UnitChanges,
     /// When the table's class was last changed.
     pub class: Option<UnixMillis>,
     /// What the table was made ready for, or needed once, beyond what its billing says now.
@@ -66,32 +62,48 @@ impl TableHistory {
         self.warm.unwrap_or_default().max(once).max(Warmth::initial(billing))
     }
 
-    /// The same once billing has changed. A change of the mode is neither an increase nor a decrease;
-    /// one unit up and another down is both.
+    /// The same once billing has changed.
     #[must_use]
     pub fn billed(self, before: Billing, after: Billing, now: UnixMillis) -> Self {
-        let mut history = self;
-        match (before, after) {
-            (Billing::Provisioned { .. }, Billing::PayPerRequest) => history.on_demand = Some(now),
-            (
-                Billing::Provisioned { read, write },
-                Billing::Provisioned { read: to_read, write: to_write },
-            ) => {
-                if to_read > read || to_write > write {
-                    history.increase = Some(now);
-                }
-                if to_read < read || to_write < write {
-                    history.decreases = self.decreases_today(now).saturating_add(1);
-                    history.decrease = Some(now);
-                }
-            }
-            (Billing::PayPerRequest, Billing::PayPerRequest | Billing::Provisioned { .. }) => {}
+        let mut history = Self { units: self.units.billed(before, after, now), ..self };
+        if before != after && after == Billing::PayPerRequest {
+            history.on_demand = Some(now);
         }
         let reached = self.warmth(before);
         if history.warmth(after).max(reached) != history.warmth(after) {
             history.warm = Some(reached);
         }
         history
+    }
+}
+
+/// When the provisioned units of a table or index were changed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct UnitChanges {
+    /// When provisioned units last went up.
+    pub increase: Option<UnixMillis>,
+    /// When provisioned units last went down.
+    pub decrease: Option<UnixMillis>,
+    /// How often they did on the UTC day of [`decrease`](Self::decrease).
+    pub decreases: u32,
+}
+
+impl UnitChanges {
+    /// The same once billing has changed. A change of the mode is neither an increase nor a decrease;
+    /// one unit up and another down is both.
+    #[must_use]
+    pub fn billed(mut self, before: Billing, after: Billing, now: UnixMillis) -> Self {
+        let Some(((read, write), (to_read, to_write))) = before.units().zip(after.units()) else {
+            return self;
+        };
+        if to_read > read || to_write > write {
+            self.increase = Some(now);
+        }
+        if to_read < read || to_write < write {
+            self.decreases = self.decreases_today(now).saturating_add(1);
+            self.decrease = Some(now);
+        }
+        self
     }
 
     /// `NumberOfDecreasesToday`, which begins anew with each UTC day.
@@ -160,7 +172,7 @@ mod tests {
     fn units_go_up_down_or_both() {
         let check = |to: Billing, up: bool, down: bool| {
             let now = UnixMillis(TODAY);
-            let history = TableHistory::default().billed(units(5, 5), to, now);
+            let history = UnitChanges::default().billed(units(5, 5), to, now);
             assert_eq!(history.increase, up.then_some(now), "{to:?}");
             assert_eq!(history.decrease, down.then_some(now), "{to:?}");
             assert_eq!(history.decreases_today(now), u32::from(down));
@@ -174,10 +186,10 @@ mod tests {
     }
 
     /// The history of a table whose units went down so often, the last time at `last`.
-    fn decreased(times: u32, last: u64) -> TableHistory {
+    fn decreased(times: u32, last: u64) -> UnitChanges {
         let down =
-            |history: TableHistory, _| history.billed(units(5, 5), units(4, 4), UnixMillis(last));
-        (0..times).fold(TableHistory::default(), down)
+            |history: UnitChanges, _| history.billed(units(5, 5), units(4, 4), UnixMillis(last));
+        (0..times).fold(UnitChanges::default(), down)
     }
 
     // Rule: table.update-decreases

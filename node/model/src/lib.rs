@@ -40,6 +40,7 @@ pub mod number;
 #[cfg(planted)]
 pub mod planted;
 pub mod rules;
+pub mod scaling;
 pub mod set;
 pub mod settings;
 pub mod stream;
@@ -53,7 +54,7 @@ pub mod value;
 pub use build::{to_item, to_item_of};
 pub use definition::{Mismatch, TableDefinition, TableDraft};
 pub use global_index::{Filling, GlobalIndex};
-pub use history::{TableHistory, Warmth};
+pub use history::{TableHistory, UnitChanges, Warmth};
 pub use id::{
     DescriptionVersion, Epoch, LogIndex, NodeId, PartitionId, ReplicaId, StartNumber, TableId,
     TabletId, Term,

@@ -7,6 +7,7 @@ use std::fmt;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
+use crate::scaling::AutoScaling;
 use crate::{OnDemandUpdate, TagUpdate};
 
 /// Settings of a table; the default is what a table has if its creator does not set them.
@@ -26,6 +27,8 @@ pub struct TableSettings {
     pub max_partition_bytes: Option<u64>,
     /// Partitions are split until there are so many. Set only if the table had fewer than its owner declared.
     pub min_partitions: Option<NonZeroU32>,
+    /// Which of its units follow its load.
+    pub auto_scaling: AutoScaling,
 }
 
 /// An update of [`TableSettings`]: `None` and `Keep` leave a setting as it is.
@@ -45,6 +48,8 @@ pub struct SettingsUpdate {
     pub max_partition_bytes: Option<Option<u64>>,
     /// How many partitions it is to get.
     pub min_partitions: Option<Option<NonZeroU32>>,
+    /// Which of its units follow its load.
+    pub auto_scaling: Option<AutoScaling>,
 }
 
 impl TableSettings {
@@ -64,6 +69,7 @@ impl TableSettings {
             tags: update.tags.applied_to(&self.tags),
             max_partition_bytes: update.max_partition_bytes.unwrap_or(self.max_partition_bytes),
             min_partitions: update.min_partitions.unwrap_or(self.min_partitions),
+            auto_scaling: update.auto_scaling.as_ref().unwrap_or(&self.auto_scaling).clone(),
         })
     }
 
@@ -80,6 +86,7 @@ impl TableSettings {
             max_partition_bytes: differs(&self.max_partition_bytes, &wanted.max_partition_bytes),
             // It depends on the partitions that there are.
             min_partitions: None,
+            auto_scaling: differs(&self.auto_scaling, &wanted.auto_scaling),
         }
     }
 }
@@ -128,7 +135,8 @@ impl fmt::Display for SettingsUpdate {
         let least = self
             .min_partitions
             .map(|least| format!("at least {} partitions", least.map_or(1, NonZeroU32::get)));
-        let all = [protection, class, caps, tags, encryption, size, least];
+        let scaling = self.auto_scaling.as_ref().map(|it| format!("scaled units ({})", it.0.len()));
+        let all = [protection, class, caps, tags, encryption, size, least, scaling];
         f.write_str(&all.into_iter().flatten().collect::<Vec<_>>().join(", "))
     }
 }

@@ -4,7 +4,8 @@ use std::fmt;
 
 use crate::{
     AttributeMap, DescriptionVersion, GlobalIndex, HashSecret, KeyValue, LocalIndex, Location,
-    PrimaryKey, Stream, TableHistory, TableId, TableSettings, TimeToLive, UnixMillis, limits,
+    PrimaryKey, Stream, TableHistory, TableId, TableSettings, TimeToLive, UnitChanges, UnixMillis,
+    limits,
 };
 
 /// The type of a key attribute.
@@ -283,7 +284,24 @@ pub struct TableDescription {
     pub hash_secret: HashSecret,
 }
 
+impl Billing {
+    /// Units to read and to write; `None` on demand.
+    pub const fn units(self) -> Option<(u64, u64)> {
+        match self {
+            Self::Provisioned { read, write } => Some((read, write)),
+            Self::PayPerRequest => None,
+        }
+    }
+}
+
 impl TableDescription {
+    /// How the table or this global index is paid for, and when its units were changed; `None` if there is no such index.
+    pub fn billing_of(&self, index: Option<&str>) -> Option<(Billing, UnitChanges)> {
+        let Some(name) = index else { return Some((self.billing, self.history.units)) };
+        let index = self.global_indexes.iter().find(|index| index.name == name)?;
+        Some((index.billing, index.unit_changes))
+    }
+
     /// The key attributes of its indexes, but for those that local ones share with it. One may be a key of several.
     pub fn index_keys(&self) -> impl Iterator<Item = &KeyAttribute> {
         let global = self.global_indexes.iter().flat_map(|index| index.key_schema.attributes());

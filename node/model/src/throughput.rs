@@ -41,6 +41,11 @@ impl Access {
         }
     }
 
+    /// Its name in manifests and metrics.
+    pub fn name(self) -> &'static str {
+        self.pick("read", "write")
+    }
+
     /// Units a second that a partition of DynamoDB serves ("Best practices for designing and using partition keys", developer guide).
     pub fn partition_units(self) -> u64 {
         self.pick(3_000, 1_000)

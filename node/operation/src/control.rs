@@ -12,7 +12,7 @@ use crate::streams::list_streams;
 use crate::{
     DescribedTable, Operation, Reply, ServiceInfo, TableReference, describe_continuous_backups,
     describe_endpoints, describe_limits, describe_time_to_live, list_tags_of_resource, refusal,
-    tag_resource, untag_resource, update_table, update_time_to_live,
+    scaling, tag_resource, untag_resource, update_table, update_time_to_live,
 };
 
 /// A request that a look at the catalog answers.
@@ -30,6 +30,8 @@ pub enum Look {
     ListTagsOfResource(list_tags_of_resource::Input),
     /// ListStreams.
     ListStreams(list_streams::Input),
+    /// An operation of Application Auto Scaling that changes nothing.
+    Scaling(scaling::Describe),
 }
 
 impl Look {
@@ -57,6 +59,7 @@ impl Look {
                 Reply::ListTagsOfResource(input.reply(catalog, service)?)
             }
             Self::ListStreams(input) => Reply::ListStreams(input.reply(catalog, service, now)),
+            Self::Scaling(input) => input.reply(catalog, service)?,
         })
     }
 }
@@ -72,16 +75,19 @@ pub enum Alteration {
     TagResource(Arc<tag_resource::Input>),
     /// UntagResource.
     UntagResource(Arc<untag_resource::Input>),
+    /// An operation of Application Auto Scaling that changes a target.
+    Scaling(Arc<scaling::TargetChange>),
 }
 
 impl Alteration {
     /// Which operation this is.
-    pub const fn operation(&self) -> Operation {
+    pub fn operation(&self) -> Operation {
         match self {
             Self::UpdateTable(_) => Operation::UpdateTable,
             Self::UpdateTimeToLive(_) => Operation::UpdateTimeToLive,
             Self::TagResource(_) => Operation::TagResource,
             Self::UntagResource(_) => Operation::UntagResource,
+            Self::Scaling(input) => Operation::Scaling(input.operation()),
         }
     }
 
@@ -92,6 +98,7 @@ impl Alteration {
             Self::UpdateTimeToLive(input) => input.table(),
             Self::TagResource(input) => input.table(),
             Self::UntagResource(input) => input.table(),
+            Self::Scaling(input) => input.table(),
         }
     }
 
@@ -105,6 +112,7 @@ impl Alteration {
             Self::UpdateTimeToLive(input) => input.validate(service),
             Self::TagResource(input) => input.validate(service),
             Self::UntagResource(input) => input.validate(service),
+            Self::Scaling(input) => input.validate(service),
         }
     }
 
@@ -114,15 +122,17 @@ impl Alteration {
             Self::UpdateTable(_) | Self::UpdateTimeToLive(_) => refusal::error(refusal),
             Self::TagResource(input) => input.refused(refusal),
             Self::UntagResource(input) => input.refused(refusal),
+            Self::Scaling(input) => input.refused(refusal),
         }
     }
 
     /// The answer once the table is as it was asked to be.
-    pub fn reply(&self, table: DescribedTable) -> Reply {
+    pub fn reply(&self, table: DescribedTable, service: &ServiceInfo) -> Reply {
         match self {
             Self::UpdateTable(input) => Reply::UpdateTable(input.reply(table)),
             Self::UpdateTimeToLive(input) => Reply::UpdateTimeToLive(Arc::clone(input)),
             Self::TagResource(_) | Self::UntagResource(_) => Reply::Tagged,
+            Self::Scaling(input) => input.reply(service),
         }
     }
 }

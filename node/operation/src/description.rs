@@ -7,7 +7,7 @@ use std::sync::Arc;
 use stator_model::definition::ProjectionType;
 use stator_model::{
     Billing, GlobalIndex, KeyAttribute, KeyAttributes, LocalIndexId, OnDemandCaps, Projection,
-    TableDescription, TableId, TableStatus, UnixMillis, Warmth,
+    TableDescription, TableId, TableStatus, UnitChanges, UnixMillis, Warmth,
 };
 use stator_protocol::JsonWriter;
 
@@ -180,12 +180,7 @@ impl DescribedTable {
             let has_begun = self.table.status == TableStatus::Active;
             description.member("Backfilling").flag(has_begun);
         }
-        description.member("ProvisionedThroughput").object(|throughput| {
-            let (read, write) = units(index.billing);
-            throughput.member("NumberOfDecreasesToday").integer(0);
-            throughput.member("ReadCapacityUnits").integer(read);
-            throughput.member("WriteCapacityUnits").integer(write);
-        });
+        self.write_units(description, index.billing, index.unit_changes);
         write_caps(description, index.on_demand);
         write_warmth(description, (index.warmth(), index.warm.is_some()), status);
         description.member("IndexSizeBytes").integer(bytes);
@@ -245,7 +240,6 @@ impl DescribedTable {
             Billing::Provisioned { .. } => "PROVISIONED",
             Billing::PayPerRequest => "PAY_PER_REQUEST",
         };
-        let (read, write) = units(self.table.billing);
         let history = &self.table.history;
         if let Some(on_demand) = history.on_demand {
             description.member("BillingModeSummary").object(|summary| {
@@ -253,6 +247,12 @@ impl DescribedTable {
                 summary.member("LastUpdateToPayPerRequestDateTime").timestamp(on_demand);
             });
         }
+        self.write_units(description, self.table.billing, history.units);
+    }
+
+    /// `ProvisionedThroughput`, whose units are 0 on demand.
+    fn write_units(&self, description: &mut JsonWriter, billing: Billing, history: UnitChanges) {
+        let (read, write) = billing.units().unwrap_or_default();
         description.member("ProvisionedThroughput").object(|throughput| {
             if let Some(increase) = history.increase {
                 throughput.member("LastIncreaseDateTime").timestamp(increase);
@@ -265,14 +265,6 @@ impl DescribedTable {
             throughput.member("ReadCapacityUnits").integer(read);
             throughput.member("WriteCapacityUnits").integer(write);
         });
-    }
-}
-
-/// Units to read and to write; 0 on demand.
-const fn units(billing: Billing) -> (u64, u64) {
-    match billing {
-        Billing::Provisioned { read, write } => (read, write),
-        Billing::PayPerRequest => (0, 0),
     }
 }
 

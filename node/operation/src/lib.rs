@@ -54,6 +54,7 @@ pub mod read;
 mod recording;
 mod refusal;
 mod request;
+pub mod scaling;
 pub mod scan;
 mod settings;
 pub mod streams;
@@ -70,6 +71,8 @@ mod write_members;
 mod written;
 
 use stator_protocol::{ApiError, Service, Target};
+
+use self::scaling::ScalingOperation;
 
 pub use capacity::{CapacityUnits, Consumed};
 pub use command::{Current, Evaluation, ItemCommand, ItemWrite, Prepared};
@@ -138,6 +141,8 @@ pub enum Operation {
     GetShardIterator,
     /// GetRecords.
     GetRecords,
+    /// One of Application Auto Scaling.
+    Scaling(ScalingOperation),
 }
 
 /// What an operation does.
@@ -156,7 +161,7 @@ pub enum Kind {
 pub struct OperationSpec {
     /// Which.
     pub operation: Operation,
-    /// Of which of the two APIs.
+    /// Of which API.
     pub service: Service,
     /// Its name in `X-Amz-Target`.
     pub name: &'static str,
@@ -343,7 +348,80 @@ pub const OPERATIONS: &[OperationSpec] = &[
         kind: Kind::Read,
         action: "dynamodb:GetRecords",
     },
+    OperationSpec {
+        operation: Operation::Scaling(ScalingOperation::RegisterScalableTarget),
+        service: Service::Scaling,
+        name: "RegisterScalableTarget",
+        kind: Kind::Control,
+        action: "application-autoscaling:RegisterScalableTarget",
+    },
+    OperationSpec {
+        operation: Operation::Scaling(ScalingOperation::DeregisterScalableTarget),
+        service: Service::Scaling,
+        name: "DeregisterScalableTarget",
+        kind: Kind::Control,
+        action: "application-autoscaling:DeregisterScalableTarget",
+    },
+    OperationSpec {
+        operation: Operation::Scaling(ScalingOperation::DescribeScalableTargets),
+        service: Service::Scaling,
+        name: "DescribeScalableTargets",
+        kind: Kind::Control,
+        action: "application-autoscaling:DescribeScalableTargets",
+    },
+    OperationSpec {
+        operation: Operation::Scaling(ScalingOperation::PutScalingPolicy),
+        service: Service::Scaling,
+        name: "PutScalingPolicy",
+        kind: Kind::Control,
+        action: "application-autoscaling:PutScalingPolicy",
+    },
+    OperationSpec {
+        operation: Operation::Scaling(ScalingOperation::DeleteScalingPolicy),
+        service: Service::Scaling,
+        name: "DeleteScalingPolicy",
+        kind: Kind::Control,
+        action: "application-autoscaling:DeleteScalingPolicy",
+    },
+    OperationSpec {
+        operation: Operation::Scaling(ScalingOperation::DescribeScalingPolicies),
+        service: Service::Scaling,
+        name: "DescribeScalingPolicies",
+        kind: Kind::Control,
+        action: "application-autoscaling:DescribeScalingPolicies",
+    },
+    OperationSpec {
+        operation: Operation::Scaling(ScalingOperation::TagResource),
+        service: Service::Scaling,
+        name: "TagResource",
+        kind: Kind::Control,
+        action: "application-autoscaling:TagResource",
+    },
+    OperationSpec {
+        operation: Operation::Scaling(ScalingOperation::UntagResource),
+        service: Service::Scaling,
+        name: "UntagResource",
+        kind: Kind::Control,
+        action: "application-autoscaling:UntagResource",
+    },
+    OperationSpec {
+        operation: Operation::Scaling(ScalingOperation::ListTagsForResource),
+        service: Service::Scaling,
+        name: "ListTagsForResource",
+        kind: Kind::Control,
+        action: "application-autoscaling:ListTagsForResource",
+    },
 ];
+
+impl OperationSpec {
+    /// A name that no other operation has, for metrics and other nodes. Two APIs have a TagResource.
+    pub const fn label(&self) -> &'static str {
+        match self.service {
+            Service::DynamoDb | Service::Streams => self.name,
+            Service::Scaling => self.action,
+        }
+    }
+}
 
 impl Operation {
     /// The operation that a target names.
@@ -358,7 +436,7 @@ impl Operation {
         if let Some(spec) = OPERATIONS.iter().find(is_meant) {
             return Ok(spec.operation);
         }
-        if target.service == Service::DynamoDb && unbuilt::DYNAMODB.contains(&target.operation) {
+        if unbuilt::of(target.service).contains(&target.operation) {
             let message =
                 format!("Operation {} is not supported by this server yet", target.operation);
             return Err(ApiError::validation(message));
@@ -378,13 +456,14 @@ mod tests {
     #[test]
     fn every_operation_is_found_by_its_name_and_needs_its_action() {
         for spec in OPERATIONS {
-            let service = match spec.service {
-                Service::DynamoDb => "DynamoDB_20120810",
-                Service::Streams => "DynamoDBStreams_20120810",
+            let (service, prefix) = match spec.service {
+                Service::DynamoDb => ("DynamoDB_20120810", "dynamodb"),
+                Service::Streams => ("DynamoDBStreams_20120810", "dynamodb"),
+                Service::Scaling => ("AnyScaleFrontendService", "application-autoscaling"),
             };
             assert_eq!(named(&format!("{service}.{}", spec.name)), Ok(spec.operation));
-            assert_eq!(spec.action, format!("dynamodb:{}", spec.name));
-            assert!(!unbuilt::DYNAMODB.contains(&spec.name));
+            assert_eq!(spec.action, format!("{prefix}:{}", spec.name));
+            assert!(!unbuilt::of(spec.service).contains(&spec.name));
         }
     }
 

@@ -75,6 +75,7 @@ pub(crate) fn error(refusal: &Refusal) -> ApiError {
         | Refusal::TooManyAccessKeys
         | Refusal::Node(_)
         | Refusal::Replicas(_)
+        | Refusal::Scaling(_)
         | Refusal::Split(_) => ApiError::internal(),
     }
 }

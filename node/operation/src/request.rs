@@ -10,8 +10,8 @@ use crate::{
     Alteration, ItemRequest, Look, Operation, StreamRequest, Written, batch_get_item,
     batch_write_item, create_table, delete_item, delete_table, describe_continuous_backups,
     describe_endpoints, describe_limits, describe_table, describe_time_to_live, get_item,
-    list_tables, list_tags_of_resource, put_item, query, scan, tag_resource, untag_resource,
-    update_item, update_table, update_time_to_live,
+    list_tables, list_tags_of_resource, put_item, query, scaling, scan, tag_resource,
+    untag_resource, update_item, update_table, update_time_to_live,
 };
 
 /// What a body asked for, checked by every rule that needs no table.
@@ -107,6 +107,7 @@ impl Request {
                 let input = get_shard_iterator::Input::parse(body)?;
                 Self::Stream(StreamRequest::GetShardIterator(input))
             }
+            Operation::Scaling(operation) => scaling::parse(operation, body)?,
             Operation::GetRecords => {
                 Self::Stream(StreamRequest::GetRecords(get_records::Input::parse(body)?))
             }
@@ -215,6 +216,8 @@ pub enum Reply {
     GetShardIterator(get_shard_iterator::Output),
     /// GetRecords.
     GetRecords(get_records::Output),
+    /// Any operation of Application Auto Scaling: its body.
+    Scaling(String),
     /// Any operation on tables that another node carried out: the body that it made.
     Forwarded(String),
 }
@@ -244,7 +247,7 @@ impl Reply {
             Self::DescribeStream(output) => output.write_json(writer),
             Self::GetShardIterator(output) => output.write_json(writer),
             Self::GetRecords(output) => output.write_json(writer),
-            Self::Forwarded(body) => writer.json(body),
+            Self::Scaling(body) | Self::Forwarded(body) => writer.json(body),
         }
     }
 

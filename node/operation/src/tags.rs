@@ -36,6 +36,12 @@ impl From<Tag> for TagDraft {
     }
 }
 
+impl From<(String, String)> for Tag {
+    fn from((key, value): (String, String)) -> Self {
+        Self { key: Some(key), value: Some(value) }
+    }
+}
+
 /// The tags, each by a key of its own, as many as a table may have.
 ///
 /// # Errors

@@ -1,8 +1,26 @@
 //! Operations that the API has and this server does not, to distinguish them from names that
 //! never were. A name leaves this list when its operation enters `OPERATIONS`.
 
-/// Of the DynamoDB API.
-pub(crate) const DYNAMODB: &[&str] = &[
+use stator_protocol::Service;
+
+/// Those of an API.
+pub(crate) const fn of(service: Service) -> &'static [&'static str] {
+    match service {
+        Service::DynamoDb => DYNAMODB,
+        Service::Streams => &[],
+        Service::Scaling => SCALING,
+    }
+}
+
+const SCALING: &[&str] = &[
+    "DeleteScheduledAction",
+    "DescribeScalingActivities",
+    "DescribeScheduledActions",
+    "GetPredictiveScalingForecast",
+    "PutScheduledAction",
+];
+
+const DYNAMODB: &[&str] = &[
     "BatchExecuteStatement",
     "CancelBulkOperation",
     "CreateBackup",

@@ -98,6 +98,11 @@ impl ApiError {
         Self::new(ErrorCode::ResourceNotFoundException, "Requested resource not found")
     }
 
+    /// No such target or policy of auto-scaling.
+    pub fn object_not_found(message: impl Into<Message>) -> Self {
+        Self::new(ErrorCode::ObjectNotFoundException, message)
+    }
+
     /// No such table: what operations on tables answer.
     pub fn named_table_not_found(name: &str) -> Self {
         let message = format!("Requested resource not found: Table: {name} not found");

@@ -16,6 +16,8 @@ pub enum ContentType {
     AmzJson,
     /// `application/json`.
     Json,
+    /// `application/x-amz-json-1.1`, which only Application Auto Scaling speaks.
+    AmzJson11,
 }
 
 impl ContentType {
@@ -23,11 +25,20 @@ impl ContentType {
     /// that the API does not speak: 404 with [`UNKNOWN_OPERATION_PAGE`]. A request without a body may
     /// have any type; it fails later, and properly.
     pub fn negotiate(header: Option<&str>, has_body: bool) -> Option<Self> {
-        let named = header.unwrap_or("").split(';').next().unwrap_or("").trim();
         [Self::AmzJson, Self::Json]
             .into_iter()
-            .find(|known| named.eq_ignore_ascii_case(known.name()))
+            .find(|known| known.is_named(header))
             .or((!has_body).then_some(Self::AmzJson))
+    }
+
+    /// The content type of a request to Application Auto Scaling, from its headers for the type and the target.
+    pub fn of_scaling(header: Option<&str>, target: Option<&str>) -> Option<Self> {
+        Some(Self::AmzJson11).filter(|it| it.is_named(header) && Target::is_of_scaling(target))
+    }
+
+    fn is_named(self, header: Option<&str>) -> bool {
+        let named = header.unwrap_or("").split(';').next().unwrap_or("").trim();
+        named.eq_ignore_ascii_case(self.name())
     }
 
     /// Its name.
@@ -35,17 +46,20 @@ impl ContentType {
         match self {
             Self::AmzJson => "application/x-amz-json-1.0",
             Self::Json => "application/json",
+            Self::AmzJson11 => "application/x-amz-json-1.1",
         }
     }
 }
 
-/// Which of the two APIs a target names.
+/// Which API a target names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Service {
     /// `DynamoDB_20120810`.
     DynamoDb,
     /// `DynamoDBStreams_20120810`.
     Streams,
+    /// `AnyScaleFrontendService`: Application Auto Scaling.
+    Scaling,
 }
 
 /// `X-Amz-Target`, taken apart.
@@ -68,12 +82,18 @@ impl<'a> Target<'a> {
         let service = match service {
             "DynamoDB_20120810" => Service::DynamoDb,
             "DynamoDBStreams_20120810" => Service::Streams,
+            "AnyScaleFrontendService" => Service::Scaling,
             _ => return Err(ApiError::unknown_operation()),
         };
         if operation.is_empty() || operation.contains('.') {
             return Err(ApiError::unknown_operation());
         }
         Ok(Self { service, operation })
+    }
+
+    /// Whether the header names Application Auto Scaling.
+    pub(crate) fn is_of_scaling(header: Option<&'a str>) -> bool {
+        Self::parse(header).is_ok_and(|target| target.service == Service::Scaling)
     }
 }
 

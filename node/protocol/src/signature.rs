@@ -5,7 +5,7 @@
 //! ```
 //!
 //! In between the caller looks up the secret of [`Signed::access_key`], and the [`SigningKey`] that it has derived from
-//! it for this [`day`](Signed::day) and [`region`](Signed::region). Checks come in the service's order, with its texts.
+//! it for this [`scope`](Signed::scope). Checks come in the service's order, with its texts.
 //!
 //! IMPORTANT: what is not signed must not be believed. `X-Amz-Target` says what is done with a body, so an attacker who could
 //! add or change it would make a deletion of a read: every `x-amz-*` header that is there must be signed, and stand
@@ -17,7 +17,7 @@ use sha2::{Digest, Sha256};
 use stator_model::UnixMillis;
 
 use self::stamp::Stamp;
-use crate::{ApiError, Credentials};
+use crate::{ApiError, Credentials, Target};
 
 mod stamp;
 #[cfg(test)]
@@ -25,6 +25,8 @@ mod tests;
 
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 const SERVICE: &str = "dynamodb";
+/// The name for which SDKs sign requests to Application Auto Scaling.
+const SCALING: &str = "application-autoscaling";
 const END: &str = "aws4_request";
 
 /// The head of a request to `POST`, as it came.
@@ -102,7 +104,7 @@ impl<'a> Signed<'a> {
                 "Unsupported AWS 'algorithm': '{algorithm}' (only {ALGORITHM} for now). "
             )));
         }
-        let (access_key, scope) = claim.check_scope(regions, stamp, date)?;
+        let (access_key, scope) = claim.check_scope(&request, regions, stamp, date)?;
         if request.headers.iter().any(|(name, _)| *name == "x-amz-security-token") {
             // No sessions are handed out here, so it is no token of ours.
             return Err(ApiError::unrecognized_client());
@@ -116,14 +118,9 @@ impl<'a> Signed<'a> {
         self.access_key
     }
 
-    /// The day that the key for it is derived for, as [`SigningKey::derive`] takes it.
-    pub fn day(&self) -> &'a str {
-        self.scope.split('/').next().unwrap_or_default()
-    }
-
-    /// The region that it is derived for.
-    pub fn region(&self) -> &'a str {
-        self.scope.split('/').nth(1).unwrap_or_default()
+    /// The day, the region and the service that its key is derived for, as [`SigningKey::derive`] takes them.
+    pub const fn scope(&self) -> &'a str {
+        self.scope
     }
 
     /// Whether the request was signed with this key, and is as it was then: with this body.
@@ -261,6 +258,7 @@ impl<'a> Claim<'a> {
     /// The access key, and the scope behind it, which must be one that this server accepts.
     fn check_scope(
         &self,
+        request: &Received<'_>,
         regions: &[String],
         stamp: Stamp,
         date: &str,
@@ -280,7 +278,9 @@ impl<'a> Claim<'a> {
         if !regions.is_empty() && regions.iter().all(|region| region != in_region) {
             wrong += &format!("Credential should be scoped to a valid region, not '{in_region}'. ");
         }
-        if service != SERVICE {
+        let is_scaling =
+            || service == SCALING && Target::is_of_scaling(request.text("x-amz-target"));
+        if service != SERVICE && !is_scaling() {
             wrong += &format!("Credential should be scoped to correct service: '{SERVICE}'. ");
         }
         if end != END {
@@ -316,17 +316,13 @@ impl BodyHash {
 pub struct SigningKey(Hmac<Sha256>);
 
 impl SigningKey {
-    /// The key of this secret for a [`day`](Signed::day).
-    pub fn derive(secret: &str, day: &str, region: &str) -> Self {
-        Self::of_service(secret, day, region, SERVICE)
-    }
-
-    fn of_service(secret: &str, day: &str, region: &str, service: &str) -> Self {
+    /// The key of this secret for a [`scope`](Signed::scope).
+    pub fn derive(secret: &str, scope: &str) -> Self {
         let key = |bytes: &[u8]| Hmac::new_from_slice(bytes).expect("a key has any length");
         let first: Hmac<Sha256> = key(format!("AWS4{secret}").as_bytes());
         Self(
-            [day, region, service, END]
-                .into_iter()
+            scope
+                .split('/')
                 .fold(first, |with, part| key(&with.chain_update(part).finalize().into_bytes())),
         )
     }

@@ -186,7 +186,7 @@ impl Manifests {
                     }
                     Action::Create(manifest) => create(node, manifest).await.map(|()| created += 1),
                     Action::Update(manifest, update) => {
-                        change(node, manifest, update).await.map(|()| updated += 1)
+                        change(node, manifest, *update).await.map(|()| updated += 1)
                     }
                 };
                 if done.is_ok() {

@@ -148,8 +148,11 @@ impl Metrics {
                 .map(|outcome| requests.with_label_values(&[name, outcome.label()])),
             duration: durations.with_label_values(&[name]),
         };
+        let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get());
+        gauge(&registry, "stator_server_cores", "Cores that the process may use.")?
+            .set(i64::try_from(cores).unwrap_or(i64::MAX));
         Ok(Self {
-            operations: OPERATIONS.iter().map(|spec| per_operation(spec.name)).collect(),
+            operations: OPERATIONS.iter().map(|spec| per_operation(spec.label())).collect(),
             other: per_operation("other"),
             errors,
             requests_in_flight: gauge(
@@ -268,7 +271,7 @@ mod tests {
     fn every_operation_and_outcome_has_its_series_from_the_start() {
         let metrics = Metrics::new().expect("names differ");
         let text = String::from_utf8(metrics.to_text().expect("encodes")).expect("is text");
-        for name in OPERATIONS.iter().map(|spec| spec.name).chain(["other"]) {
+        for name in OPERATIONS.iter().map(|spec| spec.label()).chain(["other"]) {
             for outcome in Outcome::ALL.map(Outcome::label) {
                 let series = format!(
                     "stator_server_requests_total{{operation=\"{name}\",outcome=\"{outcome}\"}} 0"

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Scaled;
 use crate::metadata::is_object;
 use crate::validate::Violations;
 use crate::{DeclaredTable, TableSpec, Violation};
@@ -34,6 +35,9 @@ pub struct Table {
     /// Its global secondary indexes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub indexes: Vec<Index>,
+    /// Its units, and those of its indexes, that follow the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub scaled: Vec<Scaled>,
     /// When it was made, in milliseconds since 1970.
     pub created: u64,
     /// Its items, as DescribeTable counts them; `None` if some node that has them does not say within a second.

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use stator_model::{KeyType, definition};
 
-use super::{OnDemandThroughput, ProvisionedThroughput};
+use super::{AutoScaling, OnDemandThroughput, ProvisionedThroughput};
 
 /// An attribute and its type.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,6 +91,9 @@ pub struct GlobalSecondaryIndex {
     /// Its own units a second, if the table is PROVISIONED and only then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provisioned_throughput: Option<ProvisionedThroughput>,
+    /// How these units follow the load.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub auto_scaling: Option<AutoScaling>,
     /// The most that it may be asked for, if the table is PAY_PER_REQUEST and only then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub on_demand_throughput: Option<OnDemandThroughput>,

@@ -4,9 +4,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stator_admin::api::{
     Addresses, Cancel, CatalogRole, Command, Counts, DeclareTable, Failure, Fate, Id, Index, Lead,
-    Move, Node, NodeState, Nodes, Owner, Partition, Partitions, Prefer, RaiseLevel, Reason,
-    Refused, ReleaseTable, Remove, ReplicaChange, SetState, Split, Status, Table, TableStatus,
-    Tables, Throughput, Usage,
+    Move, Node, NodeState, Nodes, Owner, Partition, Partitions, Policy, Prefer, RaiseLevel, Reason,
+    Refused, ReleaseTable, Remove, ReplicaChange, ScaleUnits, Scaled, SetState, Split, Status,
+    Table, TableStatus, Tables, Target, Throughput, Units, Usage,
 };
 use stator_model::{NodeId, PartitionId};
 
@@ -68,10 +68,11 @@ fn answers_are_this_json() {
         split: Some(partition(9)),
         usage: Some(Usage { bytes: 4, read_units: 5, write_units: 6 }),
         leader: Some(node(2)),
+        max_bytes: Some(7),
     };
     is(
         &Partitions { partitions: vec![described], more: false },
-        r#"{"partitions":[{"id":"p7","table":"tab","start":"","end":"80","epoch":8,"replicas":["n1","n2"],"change":{"add":"n3","remove":null},"split":"p9","leader":"n2","usage":{"bytes":4,"readUnits":5,"writeUnits":6}}],"more":false}"#,
+        r#"{"partitions":[{"id":"p7","table":"tab","start":"","end":"80","epoch":8,"replicas":["n1","n2"],"change":{"add":"n3","remove":null},"split":"p9","leader":"n2","usage":{"bytes":4,"readUnits":5,"writeUnits":6},"maxBytes":7}],"more":false}"#,
     );
 }
 
@@ -119,6 +120,7 @@ fn tables_are_this_json() {
         partitions: 3,
         without_leader: 1,
         indexes: Vec::new(),
+        scaled: Vec::new(),
         created: 7,
         item_count,
         size_bytes: None,
@@ -171,4 +173,40 @@ fn refusals_are_this_json_and_new_reasons_are_read() {
     let newer = r#"{"error":{"reason":"Newer","message":"x"}}"#;
     let newer: Refused = serde_json::from_str(newer).expect("is read");
     assert_eq!(newer.error.reason, Reason::Other);
+}
+
+#[test]
+fn scaled_units_are_this_json() {
+    let (units, index) = (Units { read: 1, write: 2 }, Some("keys".to_owned()));
+    let policy = Policy {
+        utilization: 7_000,
+        scale_in_cooldown: 3,
+        scale_out_cooldown: 4,
+        disable_scale_in: true,
+    };
+    let target = Target {
+        min: 5,
+        max: 6,
+        scale_in_suspended: true,
+        scale_out_suspended: false,
+        policy: Some(policy),
+    };
+    let scaled = Scaled {
+        index: None,
+        units,
+        read: None,
+        write: Some(target),
+        last_increase: Some(7),
+        last_decrease: None,
+        decreases_today: 0,
+        may_decrease: true,
+    };
+    is(
+        &scaled,
+        r#"{"index":null,"units":{"read":1,"write":2},"read":null,"write":{"min":5,"max":6,"scaleInSuspended":true,"scaleOutSuspended":false,"policy":{"utilization":7000,"scaleInCooldown":3,"scaleOutCooldown":4,"disableScaleIn":true}},"lastIncrease":7,"lastDecrease":null,"decreasesToday":0,"mayDecrease":true}"#,
+    );
+    is(
+        &ScaleUnits { index, from: units, to: Units { read: 1, write: 9 } },
+        r#"{"index":"keys","from":{"read":1,"write":2},"to":{"read":1,"write":9}}"#,
+    );
 }

@@ -9,6 +9,7 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use stator_admin::{DeclaredTable, File, Manifest, check_unique, read};
+use stator_model::scaling::{Dimension, ScalableTarget};
 use stator_model::{
     Billing, Encryption, GlobalIndex, KeyAttribute, LocalIndex, TableClass, TableDefinition,
     TableSettings,
@@ -84,6 +85,7 @@ fn describe_settings(settings: &TableSettings) -> String {
         encryption,
         tags,
         max_partition_bytes,
+        auto_scaling,
         ..
     } = settings;
     let mut settings = if *deletion_protection { ", protected" } else { "" }.to_owned();
@@ -100,6 +102,14 @@ fn describe_settings(settings: &TableSettings) -> String {
         if let Some(units) = cap {
             let _ = write!(settings, ", at most {units} to {what}");
         }
+    }
+    for (Dimension { index, access }, target) in &auto_scaling.0 {
+        let ScalableTarget { min, max, suspended, policy, declared_units, .. } = target;
+        let (of, held) = (index.as_deref().unwrap_or("the table"), suspended.scale_out);
+        let _ = write!(
+            settings,
+            ", {access:?} of {of} from {declared_units:?} within {min} to {max}, held: {held}, by {policy:?}"
+        );
     }
     for (key, value) in tags.iter() {
         let _ = write!(settings, ", {key:?} is {value:?}");

@@ -7,8 +7,8 @@
 
 use stator_model::{
     Billing, DescriptionVersion, Filling, GlobalIndex, IndexUpdate, KeyAttribute, KeyAttributes,
-    OnDemandCaps, OnDemandUpdate, PartitionId, Projection, TableDescription, TableId, WarmUpdate,
-    limits, planted,
+    OnDemandCaps, OnDemandUpdate, PartitionId, Projection, TableDescription, TableId, UnixMillis,
+    WarmUpdate, limits, planted,
 };
 
 use crate::IndexRefusal;
@@ -91,6 +91,19 @@ pub(super) fn update(
     }
     bill(table)?;
     Ok(made)
+}
+
+/// Notes in each index whether its units have gone up or down.
+pub(super) fn note_unit_changes(
+    before: &TableDescription,
+    after: &mut TableDescription,
+    now: UnixMillis,
+) {
+    for index in &mut after.global_indexes {
+        if let Some(old) = before.global_indexes.iter().find(|old| old.id == index.id) {
+            index.unit_changes = old.unit_changes.billed(old.billing, index.billing, now);
+        }
+    }
 }
 
 /// Indexes are paid for as their table is, but with units of their own.

@@ -346,7 +346,7 @@ fn units_that_do_not_change_are_refused_unless_they_are_declared() {
     refused(&catalog, mode(same), unchanged);
     run(&mut catalog, update(Some(same), None));
     run(&mut catalog, units(5, 7));
-    assert_eq!(catalog.table_by_name("t").unwrap().history.increase, Some(NOW));
+    assert_eq!(catalog.table_by_name("t").unwrap().history.units.increase, Some(NOW));
 }
 
 #[test]
@@ -357,7 +357,7 @@ fn units_alone_are_for_a_table_that_is_provisioned() {
     run(&mut catalog, mode(Billing::Provisioned { read: 5, write: 6 }));
     let table = catalog.table_by_name("t").unwrap();
     assert_eq!(table.history.on_demand, Some(NOW), "it was, once");
-    assert_eq!((table.history.increase, table.history.decrease), (None, None));
+    assert_eq!((table.history.units.increase, table.history.units.decrease), (None, None));
 }
 
 #[test]
@@ -377,7 +377,7 @@ fn the_fifth_decrease_of_a_day_waits_for_an_hour() {
     assert!(catalog.decide(&units(5, 10), hour).is_ok());
     // What a manifest declares is so, and counts.
     run(&mut catalog, update(Some(Billing::Provisioned { read: 1, write: 1 }), None));
-    assert_eq!(catalog.table_by_name("t").unwrap().history.decreases_today(NOW), 5);
+    assert_eq!(catalog.table_by_name("t").unwrap().history.units.decreases_today(NOW), 5);
 }
 
 #[test]
@@ -566,6 +566,7 @@ fn indexes_begin_with_what_room_their_table_leaves() {
             billing: new.definition.billing,
             on_demand: stator_model::OnDemandCaps::default(),
             warm: None,
+            unit_changes: stator_model::UnitChanges::default(),
             filling: None,
         };
         new.definition.global_indexes = vec![index("one"), index("two")];

@@ -2,7 +2,7 @@
 
 use stator_model::{
     Billing, BillingUpdate, CapUpdate, OnDemandCaps, OnDemandUpdate, SettingsUpdate, Stream,
-    StreamUpdate, TableDescription, TableHistory, TableSettings, TableStatus, TableUpdate,
+    StreamUpdate, TableDescription, TableSettings, TableStatus, TableUpdate, UnitChanges,
     UnixMillis, WarmUpdate, Warmth,
 };
 
@@ -99,7 +99,7 @@ fn check_billing(
                 return Err(Refusal::UnitsUnchanged { read, write });
             }
             if to_read < read || to_write < write {
-                return check_decrease(&table.history, now);
+                return check_decrease(table.history.units, now);
             }
             Ok(())
         }
@@ -109,7 +109,8 @@ fn check_billing(
     }
 }
 
-fn check_decrease(history: &TableHistory, now: UnixMillis) -> Result<(), Refusal> {
+/// Whether units may go down now.
+pub(super) fn check_decrease(history: UnitChanges, now: UnixMillis) -> Result<(), Refusal> {
     let next = history.next_decrease(now);
     match history.decrease {
         Some(last) if next > now => {

@@ -12,6 +12,7 @@ use crate::{Error, FeatureLevel, RecordKind};
 mod indexes;
 mod older;
 mod parts;
+mod scaling;
 mod settings;
 
 pub(crate) use settings::level_of as level_of_settings;

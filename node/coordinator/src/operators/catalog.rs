@@ -119,6 +119,7 @@ pub(super) fn refused(refusal: &Refusal) -> Failure {
             (Reason::Conflict, ": upgrade all nodes, then say `stator-node admin raise-level`")
         }
         Refusal::DeletionProtected { .. } => (Reason::Conflict, ": take that back first"),
+        Refusal::Scaling(_) => (Reason::Conflict, LOOK_AGAIN),
         Refusal::NotProvisioned { .. }
         | Refusal::UnitsUnchanged { .. }
         | Refusal::DecreasesSpent { .. }

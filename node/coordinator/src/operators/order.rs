@@ -4,7 +4,7 @@ use std::fmt;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use stator_admin::api::{Command, DeclareTable, NewAccessKey, ReleaseTable, Split};
+use stator_admin::api::{Command, DeclareTable, NewAccessKey, ReleaseTable, ScaleUnits, Split};
 
 /// See the module.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,6 +14,8 @@ pub enum Order {
     DeclareTable(String, Box<DeclareTable>),
     /// An object lets the table of this name go.
     ReleaseTable(String, ReleaseTable),
+    /// The table of this name, or an index of it, is to have other units.
+    ScaleTable(String, ScaleUnits),
     /// The access key of this id is to be accepted.
     PutAccessKey(String, NewAccessKey),
     /// The access key of this id is to be accepted no more.
@@ -35,6 +37,7 @@ impl fmt::Display for Order {
                 write!(f, "table {name:?} is to be as {:?} says", table.object)
             }
             Self::ReleaseTable(name, release) => write!(f, "table {name:?}: {release:?}"),
+            Self::ScaleTable(name, units) => write!(f, "table {name:?}: {units:?}"),
             Self::PutAccessKey(id, _) => write!(f, "access key {id:?} is to be accepted"),
             Self::DeleteAccessKey(id) => write!(f, "access key {id:?} is to be accepted no more"),
             Self::SplitAt(split, _) => write!(f, "{split:?}"),

@@ -10,9 +10,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::join;
 use stator_admin::api::{Id, Split};
-use stator_capacity::Heat;
+use stator_capacity::{HOT_PARTITIONS_A_NODE, Heat};
 use stator_catalog::{Catalog, PartitionDescription};
-use stator_model::{Access, Billing, PartitionId, TableDescription, ThroughputMode};
+use stator_model::{Access, PartitionId, TableDescription, ThroughputMode};
 use stator_replica::ReplicaHandle;
 
 use crate::operators::{Order, operate};
@@ -22,13 +22,11 @@ use crate::{Environment, Noted, RETRY_AFTER, throughput};
 const WINDOW: Duration = Duration::from_secs(5);
 /// The size above which a partition is split, unless its table names another.
 const PARTITION_BYTES: u64 = 10 << 30;
-/// Heat gives a table so many partitions for each node: more would spread nothing, unless each partition has a limit.
-const HOT_PARTITIONS_A_NODE: usize = 4;
 /// Neither heat nor size give a table more than so many for each node.
 const PARTITIONS_A_NODE: usize = 1_000;
 
 /// Provisioned units give a table at most so many partitions before heat asks for them.
-const PARTITIONS_FOR_UNITS: u64 = 64;
+const PARTITIONS_FOR_UNITS: usize = 64;
 
 /// Why a partition is split.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -140,18 +138,23 @@ fn by_heat(
     border.filter(|_| has_fewer(catalog, table, each))
 }
 
-/// An index goes by the limit of its table.
-fn is_too_large(catalog: &Catalog, table: &TableDescription, handle: &ReplicaHandle) -> bool {
+/// The size above which a partition of this table is split. An index goes by the limit of its table.
+pub fn max_bytes(catalog: &Catalog, table: &TableDescription) -> u64 {
     let owner = catalog.table(&table.index_of.unwrap_or(table.id));
-    let most =
-        owner.and_then(|owner| owner.settings.max_partition_bytes).unwrap_or(PARTITION_BYTES);
-    handle.bytes() > most && has_fewer(catalog, table, PARTITIONS_A_NODE)
+    owner.and_then(|owner| owner.settings.max_partition_bytes).unwrap_or(PARTITION_BYTES)
+}
+
+fn is_too_large(catalog: &Catalog, table: &TableDescription, handle: &ReplicaHandle) -> bool {
+    handle.bytes() > max_bytes(catalog, table) && has_fewer(catalog, table, PARTITIONS_A_NODE)
 }
 
 /// Whether a table has fewer partitions than so many for each node.
 fn has_fewer(catalog: &Catalog, table: &TableDescription, each: usize) -> bool {
-    let nodes = catalog.nodes().filter(|node| node.is_open()).count();
-    catalog.partitions_of(table.id).len() < each * nodes
+    catalog.partitions_of(table.id).len() < each * open_nodes(catalog)
+}
+
+fn open_nodes(catalog: &Catalog) -> usize {
+    catalog.nodes().filter(|node| node.is_open()).count()
 }
 
 /// Whether a table lacks partitions, and this one is among the widest. All nodes pick the same ones, so that the table gets no more than it lacks.
@@ -169,16 +172,25 @@ fn is_next_for_count(catalog: &Catalog, table: &TableDescription, id: PartitionI
     widths.iter().take(lacking).any(|(Reverse(width), it)| *it == id && *width > widest.div_ceil(2))
 }
 
-/// How many partitions a table is to have: as many as its owner has declared and, if each has a limit, enough for its units.
+/// How many partitions a table is to have: as many as its owner has declared, and enough for its units.
 fn least_partitions(catalog: &Catalog, table: &TableDescription) -> usize {
-    let billing = throughput::subject(catalog, table.id)
-        .map(|(table, index)| index.map_or(table.billing, |it| it.billing));
-    let for_units = match billing.filter(|_| catalog.throughput() == ThroughputMode::Strict) {
-        Some(Billing::Provisioned { read, write }) => read
-            .div_ceil(Access::Read.partition_units())
-            .max(write.div_ceil(Access::Write.partition_units())),
-        Some(Billing::PayPerRequest) | None => 0,
-    };
     let declared = table.settings.min_partitions.map_or(0, |least| least.get() as usize);
-    declared.max(usize::try_from(for_units.min(PARTITIONS_FOR_UNITS)).unwrap_or(0))
+    declared.max(partitions_for_units(catalog, table).unwrap_or(0))
+}
+
+/// Units ask for partitions where each has a limit, and where they follow the load: then they say what load is to come.
+fn partitions_for_units(catalog: &Catalog, table: &TableDescription) -> Option<usize> {
+    let (table, index) = throughput::subject(catalog, table.id)?;
+    let (read, write) = index.map_or(table.billing, |it| it.billing).units()?;
+    let most = if catalog.throughput() == ThroughputMode::Strict {
+        PARTITIONS_FOR_UNITS
+    } else if table.settings.auto_scaling.scales(index.map(|it| &*it.name)) {
+        PARTITIONS_FOR_UNITS.min(HOT_PARTITIONS_A_NODE * open_nodes(catalog))
+    } else {
+        return None;
+    };
+    let needed = read
+        .div_ceil(Access::Read.partition_units())
+        .max(write.div_ceil(Access::Write.partition_units()));
+    Some(usize::try_from(needed).unwrap_or(most).min(most))
 }

@@ -60,7 +60,7 @@ fn signature(value: &str, query: Option<&str>) {
     ];
     let request = Received { path: "/", query, headers: &headers };
     if let Ok(signed) = Signed::read(request, &[], UnixMillis(1_440_938_160_000)) {
-        let key = SigningKey::derive("secret", signed.day(), signed.region());
+        let key = SigningKey::derive("secret", signed.scope());
         assert!(
             signed.verify(&key, &BodyHash::of(b"{}")).is_err(),
             "no key has signed this: {value}"

@@ -71,7 +71,7 @@ fn play(input: &[u8], kind: Kind) {
     let mut world = world();
     for request in text.split("\n\n").take(MOST) {
         let (name, body) = request.split_once('\n').unwrap_or((request, ""));
-        if OPERATIONS.iter().any(|spec| spec.name == name && spec.kind == kind) {
+        if OPERATIONS.iter().any(|spec| spec.label() == name && spec.kind == kind) {
             let (status, answer) = world.answer(name, body.as_bytes());
             assert!([200, 400].contains(&status), "{name} is answered with {status}");
             let is_empty = status == 200 && answer.is_empty();
@@ -146,7 +146,7 @@ fn schema(names: &[&str]) -> String {
 pub(crate) fn seeds(kind: Kind) -> io::Result<Vec<Vec<u8>>> {
     let is_of_kind = |request: &String| {
         let name = request.lines().next().unwrap_or_default();
-        OPERATIONS.iter().any(|spec| spec.name == name && spec.kind == kind)
+        OPERATIONS.iter().any(|spec| spec.label() == name && spec.kind == kind)
     };
     let mut seeds = Vec::new();
     for session in sessions("operation", &[])? {

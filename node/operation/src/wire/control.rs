@@ -43,7 +43,7 @@ pub enum ControlAnswer {
 struct RequestMessage {
     #[prost(uint64, tag = "1")]
     remaining_micros: u64,
-    /// As `X-Amz-Target` has it.
+    /// Its label.
     #[prost(string, tag = "2")]
     operation: String,
     #[prost(bytes = "bytes", tag = "3")]
@@ -90,6 +90,7 @@ impl Operation {
             | Self::UpdateTimeToLive
             | Self::TagResource
             | Self::UntagResource => true,
+            Self::Scaling(operation) => operation.changes_tables(),
             Self::DescribeTable
             | Self::ListTables
             | Self::ListTagsOfResource
@@ -119,7 +120,7 @@ impl ControlRequest {
         let spec = OPERATIONS.iter().find(|spec| spec.operation == self.operation);
         seal(&RequestMessage {
             remaining_micros: u64::try_from(self.remaining.as_micros()).unwrap_or(u64::MAX),
-            operation: spec.map_or("", |spec| spec.name).to_owned(),
+            operation: spec.map_or("", |spec| spec.label()).to_owned(),
             body: self.body.clone(),
         })
     }
@@ -131,7 +132,7 @@ impl ControlRequest {
     pub fn decode(bytes: Bytes) -> Result<Self, Error> {
         let message: RequestMessage = open(bytes)?;
         let mut known = OPERATIONS.iter().filter(|spec| spec.operation.changes_tables());
-        let spec = known.find(|spec| spec.name == message.operation);
+        let spec = known.find(|spec| spec.label() == message.operation);
         Ok(Self {
             remaining: Duration::from_micros(message.remaining_micros).min(LONGEST),
             operation: spec.ok_or(Error::Field("operation"))?.operation,

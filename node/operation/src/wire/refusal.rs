@@ -24,7 +24,7 @@ pub(super) struct RefusalMessage {
 }
 
 /// The codes by their numbers, counted from 1.
-const CODES: [ErrorCode; 20] = [
+const CODES: [ErrorCode; 21] = [
     ErrorCode::ValidationException,
     ErrorCode::SerializationException,
     ErrorCode::UnknownOperationException,
@@ -45,6 +45,7 @@ const CODES: [ErrorCode; 20] = [
     ErrorCode::UnrecognizedClientException,
     ErrorCode::ExpiredIteratorException,
     ErrorCode::TrimmedDataAccessException,
+    ErrorCode::ObjectNotFoundException,
 ];
 
 /// A number that no code loses when the catalogue grows.
@@ -70,6 +71,7 @@ const fn number(code: ErrorCode) -> u32 {
         ErrorCode::UnrecognizedClientException => 18,
         ErrorCode::ExpiredIteratorException => 19,
         ErrorCode::TrimmedDataAccessException => 20,
+        ErrorCode::ObjectNotFoundException => 21,
     }
 }
 
@@ -136,7 +138,7 @@ mod tests {
         assert_eq!(error(message(&throttled), false), Ok(throttled.clone()));
         let wrong = RefusalMessage { code: 1, ..message(&throttled) };
         assert_eq!(error(wrong, false), Err(Error::Field("throttled")));
-        for code in [0, 21] {
+        for code in [0, 22] {
             let unknown = RefusalMessage { code, ..RefusalMessage::default() };
             assert_eq!(error(unknown, false), Err(Error::Field("code")));
         }

@@ -14,7 +14,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use stator_operation::{OPERATIONS, Operation};
-use stator_protocol::Target;
+use stator_protocol::{Service, Target};
 
 use evidence::Evidence;
 use parameters::{DIFFERENCES, Support, api, difference, support};
@@ -170,7 +170,8 @@ fn every_parameter_of_the_api_is_read() {
 #[test]
 fn the_list_of_the_api_has_every_operation_that_is_built_and_every_difference_its_place() {
     let listed: Vec<_> = api().collect();
-    for spec in OPERATIONS {
+    // docs/auto-scaling.md lists those of Application Auto Scaling.
+    for spec in OPERATIONS.iter().filter(|spec| spec.service != Service::Scaling) {
         let is_it = |listed: &str| {
             let target = Target::parse(Some(listed)).expect("a target");
             (target.service, target.operation) == (spec.service, spec.name)

@@ -168,7 +168,7 @@ proptest! {
     fn no_json_is_a_panic_and_every_answer_is_json(body in any_json()) {
         let body = body.to_string();
         for spec in OPERATIONS {
-            let (status, answer) = world().answer(spec.name, body.as_bytes());
+            let (status, answer) = world().answer(spec.label(), body.as_bytes());
             prop_assert!([200, 400].contains(&status));
             let is_json = serde_json::from_slice::<Value>(&answer).is_ok();
             prop_assert!(is_json || (status == 200 && answer.is_empty()));

@@ -200,7 +200,10 @@ impl World {
         let is_of_streams =
             |spec: &OperationSpec| (spec.service, spec.name) == (Service::Streams, operation);
         let api = if OPERATIONS.iter().any(is_of_streams) { "DynamoDBStreams" } else { "DynamoDB" };
-        let target = format!("{api}_20120810.{operation}");
+        let target = match operation.strip_prefix("application-autoscaling:") {
+            Some(operation) => format!("AnyScaleFrontendService.{operation}"),
+            None => format!("{api}_20120810.{operation}"),
+        };
         let operation = Operation::from_target(Target::parse(Some(&target))?)?;
         match Request::parse(operation, body)? {
             Request::CreateTable(input) => self.create(input),
@@ -259,7 +262,7 @@ impl World {
             panic!("not an outcome of UpdateTable: {outcome:?}");
         };
         let before = before.expect("only a table that is there is changed");
-        Ok(alteration.reply(self.describe(&table).changed_from(before)))
+        Ok(alteration.reply(self.describe(&table).changed_from(before), &self.service))
     }
 
     fn write(&mut self, command: &ItemCommand) -> Result<Written, ApiError> {

@@ -39,6 +39,8 @@ pub enum ErrorCode {
     ExpiredIteratorException,
     /// A record of a stream that is gone, for it is too old.
     TrimmedDataAccessException,
+    /// No such target or policy: what Application Auto Scaling answers.
+    ObjectNotFoundException,
     /// The node failed. What became of a write is unknown.
     InternalServerError,
     /// The node cannot answer now.
@@ -79,6 +81,7 @@ impl ErrorCode {
             Self::ThrottlingException => "ThrottlingException",
             Self::ExpiredIteratorException => "ExpiredIteratorException",
             Self::TrimmedDataAccessException => "TrimmedDataAccessException",
+            Self::ObjectNotFoundException => "ObjectNotFoundException",
             Self::InternalServerError => "InternalServerError",
             Self::ServiceUnavailable => "ServiceUnavailable",
         }
@@ -97,6 +100,7 @@ impl ErrorCode {
             | Self::AccessDeniedException
             | Self::ServiceUnavailable => "com.amazon.coral.service",
             Self::ThrottlingException => "com.amazon.coral.availability",
+            Self::ObjectNotFoundException => "com.amazonaws.applicationautoscaling",
             Self::ResourceNotFoundException
             | Self::TableNotFoundException
             | Self::ResourceInUseException
@@ -130,6 +134,7 @@ impl ErrorCode {
             | Self::ProvisionedThroughputExceededException
             | Self::ExpiredIteratorException
             | Self::TrimmedDataAccessException
+            | Self::ObjectNotFoundException
             | Self::ThrottlingException => 400,
             Self::InternalServerError => 500,
             Self::ServiceUnavailable => 503,
@@ -158,13 +163,16 @@ impl ErrorCode {
             | Self::ConditionalCheckFailedException
             | Self::ExpiredIteratorException
             | Self::TrimmedDataAccessException
+            | Self::ObjectNotFoundException
             | Self::ItemCollectionSizeLimitExceededException => false,
         }
     }
 
     pub(super) const fn text_key(self) -> TextKey {
         match self {
-            Self::SerializationException | Self::AccessDeniedException => TextKey::Upper,
+            Self::SerializationException
+            | Self::AccessDeniedException
+            | Self::ObjectNotFoundException => TextKey::Upper,
             Self::UnknownOperationException => TextKey::None,
             Self::ValidationException
             | Self::MissingAuthenticationTokenException

@@ -58,6 +58,20 @@ impl Shape for i32 {
     }
 }
 
+impl Shape for f64 {
+    fn mismatch(found: JsonKind) -> String {
+        found.instead_of_scalar("Double")
+    }
+
+    fn from_number(whole: i64, _found: JsonKind) -> Result<Self, String> {
+        Ok(whole as Self)
+    }
+
+    fn from_decimal(number: f64) -> Result<Self, String> {
+        Ok(number)
+    }
+}
+
 /// A moment: seconds since the Unix epoch, to the millisecond. What is before it counts as it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Moment(pub UnixMillis);

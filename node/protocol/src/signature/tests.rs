@@ -101,8 +101,7 @@ impl Request {
         let received = Received { path, query: *query, headers: &headers };
         let signed = Signed::read(received, regions, now)?;
         assert_eq!(signed.access_key(), "AKIDEXAMPLE");
-        signed
-            .verify(&SigningKey::derive(secret, signed.day(), signed.region()), &BodyHash::of(body))
+        signed.verify(&SigningKey::derive(secret, signed.scope()), &BodyHash::of(body))
     }
 
     #[track_caller]
@@ -132,7 +131,7 @@ impl Request {
 fn published_signatures_are_verified() {
     const HOST: (&str, &[u8]) = ("host", b"example.amazonaws.com");
     const DATE: (&str, &[u8]) = ("x-amz-date", b"20150830T123600Z");
-    let key = SigningKey::of_service(SECRET, "20150830", REGION, "service");
+    let key = SigningKey::derive(SECRET, &format!("20150830/{REGION}/service/aws4_request"));
     let check = |more: Option<(&str, &[u8])>, query, body: &[u8], names, signature| {
         let headers: Vec<_> = [HOST, DATE].into_iter().chain(more).collect();
         let request = Received { path: "/", query, headers: &headers };

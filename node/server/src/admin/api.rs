@@ -43,6 +43,7 @@ pub(super) fn router(link: NodeLink, health: &Arc<Health>, resets: bool) -> Rout
         .route("/v1/tables", get(tables))
         .route("/v1/tables/{name}", put(declare))
         .route("/v1/tables/{name}/release", post(release))
+        .route("/v1/tables/{name}/scale", post(scale))
         .route("/v1/commands", post(command))
         .route("/v1/access-keys", get(access_keys))
         .route("/v1/access-keys/{id}", put(put_access_key).delete(delete_access_key))
@@ -95,6 +96,15 @@ async fn release(
     request: Request,
 ) -> Response {
     let order = |release| Order::ReleaseTable(name, release);
+    answer(carry_out(&link, request, BODY_BYTES, order).await)
+}
+
+async fn scale(
+    State(link): State<NodeLink>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Response {
+    let order = |units| Order::ScaleTable(name, units);
     answer(carry_out(&link, request, BODY_BYTES, order).await)
 }
 

@@ -141,9 +141,10 @@ impl<S: Service> Edge<S> {
 
     async fn post(self: &Arc<Self>, request: Received<'_>, record: &mut Record<'_>) -> Reply {
         let declared = single(&request.head.headers, CONTENT_TYPE);
-        let Some(content_type) = ContentType::negotiate(declared, !request.body.is_empty()) else {
-            return not_found();
-        };
+        let of_scaling =
+            || ContentType::of_scaling(declared, single(&request.head.headers, "x-amz-target"));
+        let content_type = ContentType::negotiate(declared, !request.body.is_empty());
+        let Some(content_type) = content_type.or_else(of_scaling) else { return not_found() };
         match self.run(request, record).await {
             Ok(body) => Reply {
                 body: Bytes::from(body),
@@ -302,7 +303,7 @@ impl<'a> Record<'a> {
     }
 
     fn operation_name(&self) -> &'static str {
-        self.operation.and_then(spec).map_or(NO_OPERATION, |spec| spec.name)
+        self.operation.and_then(spec).map_or(NO_OPERATION, OperationSpec::label)
     }
 
     fn end(self, status: StatusCode) {

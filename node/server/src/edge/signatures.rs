@@ -1,7 +1,7 @@
 //! Whether a request comes from the holder of an access key: see [`stator_protocol::signature`].
 //!
 //! Owns the signing keys that were derived from secrets, so that a request costs a few hashes only. One is kept for each
-//! access key, that of the last day and region seen. It counts as long as the service has that very access key: one that is revoked, or
+//! access key, that of the last day, region and service seen. It counts as long as the service has that very access key: one that is revoked, or
 //! whose secret is another one by now, ends with the next request.
 
 use std::collections::HashMap;
@@ -24,8 +24,7 @@ pub(super) struct Signatures {
 
 struct Derived {
     from: Arc<AccessKey>,
-    day: String,
-    region: String,
+    scope: String,
     key: Arc<SigningKey>,
 }
 
@@ -61,25 +60,20 @@ impl Signatures {
         body: &BodyHash,
     ) -> Result<(), ApiError> {
         let known = known(service, signed)?;
-        signed.verify(&self.key(service, known, (signed.day(), signed.region())), body)
+        signed.verify(&self.key(service, known, signed.scope()), body)
     }
 
-    fn key(
-        &self,
-        service: &impl Service,
-        from: Arc<AccessKey>,
-        (day, region): (&str, &str),
-    ) -> Arc<SigningKey> {
+    fn key(&self, service: &impl Service, from: Arc<AccessKey>, scope: &str) -> Arc<SigningKey> {
         let derived = || self.derived.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = derived().get(&from.id)
             && Arc::ptr_eq(&known.from, &from)
-            && (known.day.as_str(), known.region.as_str()) == (day, region)
+            && known.scope == scope
         {
             return Arc::clone(&known.key);
         }
-        let key = Arc::new(SigningKey::derive(from.secret.reveal(), day, region));
-        let (id, day, region) = (from.id.clone(), day.to_owned(), region.to_owned());
-        let new = Derived { from, day, region, key: Arc::clone(&key) };
+        let key = Arc::new(SigningKey::derive(from.secret.reveal(), scope));
+        let id = from.id.clone();
+        let new = Derived { from, scope: scope.to_owned(), key: Arc::clone(&key) };
         let mut derived = derived();
         if derived.insert(id, new).is_none() {
             // Those that are revoked make room.

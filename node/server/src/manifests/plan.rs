@@ -27,7 +27,7 @@ pub(super) enum Action<'a> {
     /// Its table is to be made.
     Create(&'a Manifest),
     /// Its table is to be changed.
-    Update(&'a Manifest, TableUpdate),
+    Update(&'a Manifest, Box<TableUpdate>),
     /// Its table cannot be what it says; it stays as it is.
     Refuse(&'a Manifest, Reason),
     /// Nothing can be done before something else has happened.
@@ -87,7 +87,7 @@ fn keep<'a>(manifest: &'a Manifest, table: &TableDescription, partitions: usize)
     match compare(&manifest.table, table, partitions) {
         Ok(update) if update.is_empty() => Action::Keep,
         Ok(update) if update.has_to_wait(table) => Action::Wait("an index is being filled"),
-        Ok(update) => Action::Update(manifest, update),
+        Ok(update) => Action::Update(manifest, update.into()),
         Err(mismatch) => Action::Refuse(manifest, mismatch.into()),
     }
 }

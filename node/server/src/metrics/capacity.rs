@@ -56,7 +56,7 @@ impl Collector for Capacity {
             let indexes = table.global_indexes.iter().map(|index| (index.id, &*index.name));
             for (id, index) in indexes.chain([(table.id, "")]) {
                 for access in [Access::Read, Access::Write] {
-                    let labels = [&*table.name, index, access.pick("read", "write")];
+                    let labels = [&*table.name, index, access.name()];
                     let spent = self.accounts.spent(id, access);
                     consumed.with_label_values(&labels).inc_by(spent.halves as f64 / 2.0);
                     refused.with_label_values(&labels).inc_by(spent.refused as f64);

@@ -11,7 +11,7 @@ use stator_catalog::{
     AccessKey, Catalog, CatalogRole, FeatureRange, Meta, NodeDescription, NodeState,
     PartitionDescription, REPLICAS,
 };
-use stator_coordinator::{Known, Leaders as _, held, leader_of, loads};
+use stator_coordinator::{Known, Leaders as _, held, leader_of, loads, splits};
 use stator_model::{NodeId, PartitionId, TableDescription, TableOwner, TableStatus};
 
 use crate::clock;
@@ -144,6 +144,7 @@ impl Node {
                     partitions_left: index.filling.as_ref().map_or(0, |filling| filling.left.len()),
                 })
                 .collect(),
+            scaled: api::Scaled::of(table, clock::wall()),
             created: table.created.0,
             item_count: is_all.then_some(held.items),
             size_bytes: is_all.then_some(held.bytes),
@@ -200,10 +201,10 @@ fn partition(
     partition: &PartitionDescription,
     leader: Option<NodeId>,
 ) -> api::Partition {
-    let table = catalog.table(&partition.table).map(|table| table.name.clone());
+    let table = catalog.table(&partition.table);
     api::Partition {
         id: Id(partition.id),
-        table: table.unwrap_or_default(),
+        table: table.map(|table| table.name.clone()).unwrap_or_default(),
         start: hexadecimal(&partition.range.start),
         end: partition.range.end.as_deref().map(hexadecimal),
         epoch: partition.epoch.get(),
@@ -215,6 +216,7 @@ fn partition(
         split: partition.split.as_ref().map(|split| Id(split.child)),
         leader: leader.map(Id),
         usage: None,
+        max_bytes: table.map(|table| splits::max_bytes(catalog, table)),
     }
 }
 

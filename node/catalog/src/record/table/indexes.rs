@@ -3,10 +3,12 @@
 use bytes::Bytes;
 use stator_model::{
     DescriptionVersion, Filling, KeyAttributes, LocalIndexId, OnDemandCaps, PartitionId,
-    Projection, TableId, Warmth, limits,
+    Projection, TableHistory, TableId, Warmth, limits,
 };
 
-use super::parts::{KeyAttribute, Provisioned, billing, provisioned};
+use super::parts::{
+    History, KeyAttribute, Provisioned, billing, history, history_message, provisioned,
+};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct LocalIndex {
@@ -85,6 +87,9 @@ pub(super) struct GlobalIndex {
     warm_read: Option<u64>,
     #[prost(uint64, optional, tag = "13")]
     warm_write: Option<u64>,
+    /// Only the changes of units. From level 7 on.
+    #[prost(message, optional, tag = "14")]
+    history: Option<History>,
 }
 
 impl From<&stator_model::GlobalIndex> for GlobalIndex {
@@ -105,6 +110,10 @@ impl From<&stator_model::GlobalIndex> for GlobalIndex {
             left: filling.flat_map(|filling| &filling.left).map(|it| it.get()).collect(),
             warm_read: index.warm.map(|warm| warm.read),
             warm_write: index.warm.map(|warm| warm.write),
+            history: history_message(&TableHistory {
+                units: index.unit_changes,
+                ..TableHistory::default()
+            }),
         }
     }
 }
@@ -127,6 +136,7 @@ impl GlobalIndex {
             key_schema: KeyAttributes { partition, sort },
             projection: projection(self.projection, self.included)?,
             billing: billing(self.provisioned),
+            unit_changes: history(self.history.unwrap_or_default()).units,
             on_demand: OnDemandCaps { read: self.on_demand_read, write: self.on_demand_write },
             warm: warm.map(|(read, write)| Warmth { read, write }),
             filling: self.filling_since.map(filling),

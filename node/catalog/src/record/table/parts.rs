@@ -1,6 +1,6 @@
 //! Parts of the record of a table that every version of it has in the same form. Moments are Unix milliseconds.
 
-use stator_model::{Billing, KeyType, StreamView, TableHistory, UnixMillis, Warmth};
+use stator_model::{Billing, KeyType, StreamView, TableHistory, UnitChanges, UnixMillis, Warmth};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct KeyAttribute {
@@ -87,9 +87,9 @@ pub(super) fn history_message(history: &TableHistory) -> Option<History> {
     let millis = |moment: Option<UnixMillis>| moment.map(|moment| moment.0);
     let message = History {
         on_demand: millis(history.on_demand),
-        increase: millis(history.increase),
-        decrease: millis(history.decrease),
-        decreases: history.decreases,
+        increase: millis(history.units.increase),
+        decrease: millis(history.units.decrease),
+        decreases: history.units.decreases,
         class: millis(history.class),
         warm: history.warm.map(|Warmth { read, write }| Units { read, write }),
     };
@@ -100,9 +100,11 @@ pub(super) fn history(message: History) -> TableHistory {
     let moment = |millis: Option<u64>| millis.map(UnixMillis);
     TableHistory {
         on_demand: moment(message.on_demand),
-        increase: moment(message.increase),
-        decrease: moment(message.decrease),
-        decreases: message.decreases,
+        units: UnitChanges {
+            increase: moment(message.increase),
+            decrease: moment(message.decrease),
+            decreases: message.decreases,
+        },
         class: moment(message.class),
         warm: message.warm.map(|Units { read, write }| Warmth { read, write }),
     }

@@ -2,8 +2,10 @@
 
 use std::num::NonZeroU32;
 
-use stator_model::{Encryption, OnDemandCaps, TableClass, TableSettings};
+use stator_model::scaling::AutoScaling;
+use stator_model::{Encryption, OnDemandCaps, TableClass, TableSettings, Tags};
 
+use super::scaling;
 use crate::FeatureLevel;
 
 /// Absent: all as it is by default.
@@ -29,18 +31,31 @@ pub(super) struct Settings {
     /// 0: none.
     #[prost(uint32, tag = "8")]
     min_partitions: u32,
+    #[prost(message, repeated, tag = "9")]
+    targets: Vec<scaling::Target>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
-struct Tag {
+pub(super) struct Tag {
     #[prost(string, tag = "1")]
     key: String,
     #[prost(string, tag = "2")]
     value: String,
 }
 
+pub(super) fn tag_messages(tags: &Tags) -> Vec<Tag> {
+    tags.iter().map(|(key, value)| Tag { key: key.to_owned(), value: value.to_owned() }).collect()
+}
+
+pub(super) fn tags(messages: Vec<Tag>) -> Tags {
+    messages.into_iter().map(|tag| (tag.key, tag.value)).collect()
+}
+
 /// From which level on a cluster keeps these settings: nodes of an older version would lose one that they do not know.
 pub(crate) fn level_of(settings: &TableSettings) -> FeatureLevel {
+    if !settings.auto_scaling.0.is_empty() {
+        return FeatureLevel::THROUGHPUT;
+    }
     if settings.max_partition_bytes.is_some() || settings.min_partitions.is_some() {
         return FeatureLevel::SPLITS;
     }
@@ -51,7 +66,6 @@ pub(crate) fn level_of(settings: &TableSettings) -> FeatureLevel {
 }
 
 pub(super) fn message(settings: &TableSettings) -> Option<Settings> {
-    let tag = |(key, value): (&str, &str)| Tag { key: key.to_owned(), value: value.to_owned() };
     let message = Settings {
         class: match settings.class {
             TableClass::Standard => 0,
@@ -59,7 +73,8 @@ pub(super) fn message(settings: &TableSettings) -> Option<Settings> {
         },
         on_demand_read: settings.on_demand.read,
         on_demand_write: settings.on_demand.write,
-        tags: settings.tags.iter().map(tag).collect(),
+        tags: tag_messages(&settings.tags),
+        targets: settings.auto_scaling.0.iter().map(scaling::message).collect(),
         deletion_protection: settings.deletion_protection,
         max_partition_bytes: settings.max_partition_bytes,
         min_partitions: settings.min_partitions.map_or(0, NonZeroU32::get),
@@ -87,7 +102,8 @@ pub(super) fn settings(message: Settings) -> Option<TableSettings> {
             None => Encryption::Default,
             Some(key) => Encryption::Kms { key: Some(key).filter(|key| !key.is_empty()) },
         },
-        tags: message.tags.into_iter().map(|tag| (tag.key, tag.value)).collect(),
+        tags: tags(message.tags),
+        auto_scaling: AutoScaling(message.targets.into_iter().map(scaling::target).collect()),
     })
 }
 

@@ -66,9 +66,11 @@ fn the_bytes_of_settings_and_history_are_golden() {
     };
     full.history = TableHistory {
         on_demand: moment(300),
-        increase: moment(301),
-        decrease: moment(302),
-        decreases: 4,
+        units: stator_model::UnitChanges {
+            increase: moment(301),
+            decrease: moment(302),
+            decreases: 4,
+        },
         class: moment(303),
         warm: Some(Warmth { read: 300, write: 0 }),
     };
@@ -218,6 +220,7 @@ fn the_bytes_of_a_table_with_global_indexes_are_golden() {
         billing: Billing::Provisioned { read: 5, write: 6 },
         on_demand: OnDemandCaps::default(),
         warm: None,
+        unit_changes: stator_model::UnitChanges::default(),
         filling: None,
     };
     let left = vec![PartitionId::new(7), PartitionId::new(8)];
@@ -305,7 +308,7 @@ fn the_bytes_of_a_flat_record_are_golden() {
     let mut full = table();
     full.status = TableStatus::Updating;
     full.settings.encryption = Encryption::Kms { key: Some("k".to_owned()) };
-    full.history.decreases = 4;
+    full.history.units.decreases = 4;
     full.local_indexes = vec![LocalIndex {
         id: LocalIndexId(1),
         name: "all".to_owned(),
@@ -320,6 +323,7 @@ fn the_bytes_of_a_flat_record_are_golden() {
         billing: Billing::PayPerRequest,
         on_demand: OnDemandCaps::default(),
         warm: None,
+        unit_changes: stator_model::UnitChanges::default(),
         filling: None,
     }];
     full.index_of = Some(TableId::from_bytes(*b"fedcba9876543210"));

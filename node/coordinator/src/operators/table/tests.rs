@@ -1,3 +1,5 @@
+use serde_json::json;
+use stator_catalog::{Change, FeatureLevel, Meta, ScalingCommand};
 use stator_model::{NodeId, PartitionId, ReplicaId, UnixMillis};
 
 use super::*;
@@ -100,4 +102,52 @@ fn a_table_of_clients_is_taken_over_only_if_that_is_allowed() {
     let plan = planned(&catalog, &declared("a/b", true, "pk", ""));
     assert_eq!(follow(&mut catalog, plan), Ok(true));
     assert!(catalog.table_by_name(NAME).is_some_and(|table| table.owner.is_object("a/b")));
+}
+
+#[test]
+fn scaled_units_stay_until_their_object_declares_others() {
+    let declare = |catalog: &mut Catalog, write: u64, is_scaled: bool| {
+        let mut units =
+            json!({"provisionedThroughput": {"readCapacityUnits": 5, "writeCapacityUnits": write}});
+        if is_scaled {
+            units["autoScaling"] = json!({"write": {"minCapacity": 1, "maxCapacity": 100}});
+        }
+        let (mut spec, mut index) = (units.clone(), units);
+        spec["attributeDefinitions"] = json!([{"attributeName": "pk", "attributeType": "S"}]);
+        spec["keySchema"] = json!([{"attributeName": "pk", "keyType": "HASH"}]);
+        (index["indexName"], index["keySchema"]) = (json!("keys"), spec["keySchema"].clone());
+        index["projection"] = json!({"projectionType": "ALL"});
+        spec["globalSecondaryIndexes"] = json!([index]);
+        let declared =
+            serde_json::from_value(json!({"object": "shop/orders", "spec": spec})).unwrap();
+        let plan = planned(catalog, &declared);
+        follow(catalog, plan).unwrap()
+    };
+    let scale = |catalog: &mut Catalog, from: u64, to: u64| {
+        for index in [None, Some("keys".to_owned())] {
+            let command = ScalingCommand::Units { index, from: (5, from), to: (5, to) };
+            run(catalog, &Command::Scaling { table: NAME.to_owned(), command });
+        }
+    };
+    let units = |catalog: &Catalog| {
+        let table = catalog.table_by_name(NAME).unwrap();
+        [None, Some("keys")].map(|index| table.billing_of(index).unwrap().0.units().unwrap().1)
+    };
+    let catalog = &mut formed();
+    let meta = Meta { level: FeatureLevel::THROUGHPUT, ..Meta::clone(catalog.meta().unwrap()) };
+    catalog.apply(&Change::PutMeta(meta.into()));
+    declare(catalog, 10, true);
+    for partition in [1, 2].map(PartitionId::new) {
+        run(catalog, &Command::PartitionReady { partition });
+        let version = catalog.table(&catalog.partition(partition).unwrap().table).unwrap().version;
+        if catalog.partition(partition).unwrap().version < version {
+            run(catalog, &Command::PartitionConfigured { partition, version });
+        }
+    }
+    scale(catalog, 10, 40);
+    assert_eq!((declare(catalog, 10, true), units(catalog)), (false, [40, 40]));
+    assert_eq!((declare(catalog, 20, true), units(catalog)), (true, [20, 20]));
+    scale(catalog, 20, 30);
+    assert_eq!((declare(catalog, 20, true), units(catalog)), (false, [30, 30]));
+    assert_eq!((declare(catalog, 20, false), units(catalog)), (true, [20, 20]));
 }

@@ -95,6 +95,7 @@ impl Check<'_> {
             billing: billing?,
             on_demand,
             warm,
+            unit_changes: crate::UnitChanges::default(),
             filling: None,
         })
     }

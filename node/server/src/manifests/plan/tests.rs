@@ -255,7 +255,7 @@ fn a_table_becomes_what_its_manifest_says() {
         );
         let planned = plan(&catalog, Mode::Own, &manifests);
         let [Action::Update(_, update)] = planned.as_slice() else { panic!("{line}: {planned:?}") };
-        run(&mut catalog, Command::update_table("one", update.clone()));
+        run(&mut catalog, Command::update_table("one", *update.clone()));
         assert_eq!(plan(&catalog, Mode::Own, &manifests), [Action::Keep], "{line}");
         let table = catalog.table_by_name("one").expect("it is there");
         assert_eq!(table.settings, manifests[0].table.definition.settings, "{line}");

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use prometheus::{IntGauge, Registry};
+use prometheus::{Gauge, IntGauge, Registry};
 
 use super::Space;
 use crate::clock;
@@ -28,6 +28,7 @@ pub(in crate::node) struct Forecast {
     measured: Measured,
     left: IntGauge,
     lasts: IntGauge,
+    used: Gauge,
 }
 
 impl Forecast {
@@ -37,7 +38,13 @@ impl Forecast {
             registry.register(Box::new(gauge.clone()))?;
             prometheus::Result::Ok(gauge)
         };
+        let used = Gauge::new(
+            "stator_server_disk_used_ratio",
+            "The part of the disk that is used or reserved. At 1 the node refuses new data.",
+        )?;
+        registry.register(Box::new(used.clone()))?;
         Ok(Self {
+            used,
             space,
             measured: Measured::default(),
             left: gauge(
@@ -65,6 +72,7 @@ impl Forecast {
         self.left.set(signed(left));
         self.lasts.set(signed(lasts));
         let (left, all) = found?;
+        self.used.set(1.0 - left as f64 / all.max(1) as f64);
         let missing = (all / SPARE).checked_sub(left).filter(|missing| *missing > 0)?;
         Some(((all - left) / missing).clamp(MOST, LEAST))
     }
