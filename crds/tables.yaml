@@ -72,6 +72,100 @@ spec:
                 x-kubernetes-list-map-keys:
                 - attributeName
                 x-kubernetes-list-type: map
+              autoScaling:
+                description: How these units follow the load.
+                properties:
+                  mode:
+                    description: >-
+                      Whether the operator scales (`Auto`, also if absent), or only shows in the
+                      status what it would do (`Recommend`).
+                    enum:
+                    - Auto
+                    - Recommend
+                    type: string
+                  read:
+                    description: The units to read. If absent, they stay as they are declared.
+                    properties:
+                      disableScaleIn:
+                        description: If true, units never go down for lack of load.
+                        type: boolean
+                      maxCapacity:
+                        description: The most units.
+                        format: int64
+                        maximum: 1000000000.0
+                        minimum: 1.0
+                        type: integer
+                      minCapacity:
+                        description: The fewest units.
+                        format: int64
+                        maximum: 1000000000.0
+                        minimum: 1.0
+                        type: integer
+                      scaleInCooldown:
+                        description: How long units do not go down after any change, such as `15m`; `0s` if absent.
+                        maxLength: 7
+                        pattern: ^[0-9]{1,6}[smh]$
+                        type: string
+                      scaleOutCooldown:
+                        description: How long units do not go up after an increase; `0s` if absent.
+                        maxLength: 7
+                        pattern: ^[0-9]{1,6}[smh]$
+                        type: string
+                      targetUtilization:
+                        description: The percentage of the units that is to be consumed; 70 if absent.
+                        format: int64
+                        maximum: 90.0
+                        minimum: 10.0
+                        type: integer
+                    required:
+                    - maxCapacity
+                    - minCapacity
+                    type: object
+                    x-kubernetes-validations:
+                    - message: minCapacity is at most maxCapacity
+                      rule: self.minCapacity <= self.maxCapacity
+                  write:
+                    description: The units to write. If absent, they stay as they are declared.
+                    properties:
+                      disableScaleIn:
+                        description: If true, units never go down for lack of load.
+                        type: boolean
+                      maxCapacity:
+                        description: The most units.
+                        format: int64
+                        maximum: 1000000000.0
+                        minimum: 1.0
+                        type: integer
+                      minCapacity:
+                        description: The fewest units.
+                        format: int64
+                        maximum: 1000000000.0
+                        minimum: 1.0
+                        type: integer
+                      scaleInCooldown:
+                        description: How long units do not go down after any change, such as `15m`; `0s` if absent.
+                        maxLength: 7
+                        pattern: ^[0-9]{1,6}[smh]$
+                        type: string
+                      scaleOutCooldown:
+                        description: How long units do not go up after an increase; `0s` if absent.
+                        maxLength: 7
+                        pattern: ^[0-9]{1,6}[smh]$
+                        type: string
+                      targetUtilization:
+                        description: The percentage of the units that is to be consumed; 70 if absent.
+                        format: int64
+                        maximum: 90.0
+                        minimum: 10.0
+                        type: integer
+                    required:
+                    - maxCapacity
+                    - minCapacity
+                    type: object
+                    x-kubernetes-validations:
+                    - message: minCapacity is at most maxCapacity
+                      rule: self.minCapacity <= self.maxCapacity
+                type: object
               billingMode:
                 description: How a table is paid for.
                 enum:
@@ -94,6 +188,100 @@ spec:
                 items:
                   description: A global secondary index.
                   properties:
+                    autoScaling:
+                      description: How these units follow the load.
+                      properties:
+                        mode:
+                          description: >-
+                            Whether the operator scales (`Auto`, also if absent), or only shows in the
+                            status what it would do (`Recommend`).
+                          enum:
+                          - Auto
+                          - Recommend
+                          type: string
+                        read:
+                          description: The units to read. If absent, they stay as they are declared.
+                          properties:
+                            disableScaleIn:
+                              description: If true, units never go down for lack of load.
+                              type: boolean
+                            maxCapacity:
+                              description: The most units.
+                              format: int64
+                              maximum: 1000000000.0
+                              minimum: 1.0
+                              type: integer
+                            minCapacity:
+                              description: The fewest units.
+                              format: int64
+                              maximum: 1000000000.0
+                              minimum: 1.0
+                              type: integer
+                            scaleInCooldown:
+                              description: How long units do not go down after any change, such as `15m`; `0s` if absent.
+                              maxLength: 7
+                              pattern: ^[0-9]{1,6}[smh]$
+                              type: string
+                            scaleOutCooldown:
+                              description: How long units do not go up after an increase; `0s` if absent.
+                              maxLength: 7
+                              pattern: ^[0-9]{1,6}[smh]$
+                              type: string
+                            targetUtilization:
+                              description: The percentage of the units that is to be consumed; 70 if absent.
+                              format: int64
+                              maximum: 90.0
+                              minimum: 10.0
+                              type: integer
+                          required:
+                          - maxCapacity
+                          - minCapacity
+                          type: object
+                          x-kubernetes-validations:
+                          - message: minCapacity is at most maxCapacity
+                            rule: self.minCapacity <= self.maxCapacity
+                        write:
+                          description: The units to write. If absent, they stay as they are declared.
+                          properties:
+                            disableScaleIn:
+                              description: If true, units never go down for lack of load.
+                              type: boolean
+                            maxCapacity:
+                              description: The most units.
+                              format: int64
+                              maximum: 1000000000.0
+                              minimum: 1.0
+                              type: integer
+                            minCapacity:
+                              description: The fewest units.
+                              format: int64
+                              maximum: 1000000000.0
+                              minimum: 1.0
+                              type: integer
+                            scaleInCooldown:
+                              description: How long units do not go down after any change, such as `15m`; `0s` if absent.
+                              maxLength: 7
+                              pattern: ^[0-9]{1,6}[smh]$
+                              type: string
+                            scaleOutCooldown:
+                              description: How long units do not go up after an increase; `0s` if absent.
+                              maxLength: 7
+                              pattern: ^[0-9]{1,6}[smh]$
+                              type: string
+                            targetUtilization:
+                              description: The percentage of the units that is to be consumed; 70 if absent.
+                              format: int64
+                              maximum: 90.0
+                              minimum: 10.0
+                              type: integer
+                          required:
+                          - maxCapacity
+                          - minCapacity
+                          type: object
+                          x-kubernetes-validations:
+                          - message: minCapacity is at most maxCapacity
+                            rule: self.minCapacity <= self.maxCapacity
+                      type: object
                     indexName:
                       description: Its name.
                       maxLength: 255
@@ -437,7 +625,7 @@ spec:
                 format: int64
                 type: integer
               conditions:
-                description: "How the object is: Ready, Reconciling and Stalled."
+                description: "How the object is: Ready, Reconciling and Stalled; with autoScaling also ScalingActive."
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
@@ -511,6 +699,48 @@ spec:
                   - partitionsLeft
                   type: object
                 type: array
+              indexThroughput:
+                description: Those of each global index whose units are scaled.
+                items:
+                  description: Units that are scaled.
+                  properties:
+                    indexName:
+                      description: The name of the index.
+                      type: string
+                    lastDecreaseDateTime:
+                      description: When they last went down.
+                      format: date-time
+                      type: string
+                    lastIncreaseDateTime:
+                      description: When units last went up.
+                      format: date-time
+                      type: string
+                    numberOfDecreasesToday:
+                      description: How often they went down on this UTC day.
+                      format: int64
+                      type: integer
+                    readCapacityUnits:
+                      description: Units to read.
+                      format: int64
+                      type: integer
+                    recommendedReadCapacityUnits:
+                      description: The units to read that auto-scaling would set next, if it may not.
+                      format: int64
+                      type: integer
+                    recommendedWriteCapacityUnits:
+                      description: The same for writes.
+                      format: int64
+                      type: integer
+                    writeCapacityUnits:
+                      description: Units to write.
+                      format: int64
+                      type: integer
+                  required:
+                  - numberOfDecreasesToday
+                  - readCapacityUnits
+                  - writeCapacityUnits
+                  type: object
+                type: array
               itemCount:
                 description: How many items it has, updated from time to time.
                 format: int64
@@ -533,6 +763,45 @@ spec:
                 required:
                 - count
                 - withoutLeader
+                type: object
+              provisionedThroughput:
+                description: The units that the table has now, if they are scaled.
+                properties:
+                  indexName:
+                    description: The name of the index.
+                    type: string
+                  lastDecreaseDateTime:
+                    description: When they last went down.
+                    format: date-time
+                    type: string
+                  lastIncreaseDateTime:
+                    description: When units last went up.
+                    format: date-time
+                    type: string
+                  numberOfDecreasesToday:
+                    description: How often they went down on this UTC day.
+                    format: int64
+                    type: integer
+                  readCapacityUnits:
+                    description: Units to read.
+                    format: int64
+                    type: integer
+                  recommendedReadCapacityUnits:
+                    description: The units to read that auto-scaling would set next, if it may not.
+                    format: int64
+                    type: integer
+                  recommendedWriteCapacityUnits:
+                    description: The same for writes.
+                    format: int64
+                    type: integer
+                  writeCapacityUnits:
+                    description: Units to write.
+                    format: int64
+                    type: integer
+                required:
+                - numberOfDecreasesToday
+                - readCapacityUnits
+                - writeCapacityUnits
                 type: object
               tableArn:
                 description: The table's ARN.
@@ -647,6 +916,12 @@ spec:
           rule: >-
             has(self.spec.provisionedThroughput) != (has(self.spec.billingMode) &&
             self.spec.billingMode == 'PAY_PER_REQUEST')
+        - fieldPath: .spec
+          message: autoScaling needs provisionedThroughput, where the units begin
+          rule: >-
+            has(self.spec.provisionedThroughput) || (!has(self.spec.autoScaling) &&
+            (!has(self.spec.globalSecondaryIndexes) || self.spec.globalSecondaryIndexes.all(i,
+            !has(i.autoScaling))))
         - fieldPath: .spec.onDemandThroughput
           message: onDemandThroughput cannot be given unless billingMode is PAY_PER_REQUEST
           rule: "!has(self.spec.onDemandThroughput) || (has(self.spec.billingMode) && self.spec.billingMode == 'PAY_PER_REQUEST') || !(has(self.spec.onDemandThroughput.maxReadRequestUnits) || has(self.spec.onDemandThroughput.maxWriteRequestUnits))"

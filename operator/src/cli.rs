@@ -2,7 +2,9 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
+use std::time::Duration;
 
+use axum::http::Uri;
 use clap::{ArgAction, Args, Parser, ValueEnum};
 
 /// The operator of Stator, the DynamoDB-compatible database, on Kubernetes
@@ -25,6 +27,10 @@ pub struct Cli {
     /// Settings for all nodes
     #[command(flatten)]
     pub nodes: NodeDefaults,
+
+    /// Settings of auto-scaling
+    #[command(flatten)]
+    pub scaling: Scaling,
 
     /// Whether tables that clients create by CreateTable are shown as Table objects, too
     #[arg(long, env = "STATOR_MIRROR_TABLES", value_name = "BOOL", default_value_t = true, action = ArgAction::Set)]
@@ -73,6 +79,67 @@ pub struct NodeDefaults {
     pub pool_defaults: Option<PathBuf>,
 }
 
+/// Where auto-scaling gets its metrics, and how long it looks back.
+#[derive(Clone, Debug, Args)]
+pub struct Scaling {
+    /// The Prometheus that scrapes the nodes, such as http://prometheus.monitoring:9090 [default: the nodes are scraped directly]
+    #[arg(long = "prometheus-url", env = "STATOR_PROMETHEUS_URL", value_name = "URL", value_parser = prometheus)]
+    pub prometheus: Option<Prometheus>,
+
+    /// How often metrics are read
+    #[arg(long = "scaling-interval", env = "STATOR_SCALING_INTERVAL", value_name = "TIME", default_value = "1m", value_parser = time)]
+    pub interval: Duration,
+
+    /// For how long the load is too high before units or nodes are added
+    #[arg(long, env = "STATOR_SCALE_OUT_AFTER", value_name = "TIME", default_value = "2m", value_parser = time)]
+    pub scale_out_after: Duration,
+
+    /// For how long it is low before units are taken away
+    #[arg(long, env = "STATOR_SCALE_IN_AFTER", value_name = "TIME", default_value = "15m", value_parser = time)]
+    pub scale_in_after: Duration,
+
+    /// For how long it is low before nodes are taken away
+    #[arg(long, env = "STATOR_NODES_SCALE_IN_AFTER", value_name = "TIME", default_value = "30m", value_parser = time)]
+    pub nodes_scale_in_after: Duration,
+
+    /// A partition is split if its trend over this time reaches a limit within the same time
+    #[arg(long, env = "STATOR_SPLIT_AHEAD", value_name = "TIME", default_value = "1h", value_parser = time)]
+    pub split_ahead: Duration,
+}
+
+/// The URL of a Prometheus.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Prometheus {
+    /// `host:port`.
+    pub server: String,
+    /// The path before `/api`.
+    pub prefix: String,
+}
+
+impl Scaling {
+    /// How many samples a window has.
+    pub fn samples(&self, window: Duration) -> usize {
+        usize::try_from(window.as_secs().div_ceil(self.interval.as_secs())).unwrap_or(usize::MAX)
+    }
+}
+
+fn time(text: &str) -> Result<Duration, &'static str> {
+    let seconds = stator_admin::seconds(text).filter(|seconds| (1..=86_400).contains(seconds));
+    seconds.map(|it| Duration::from_secs(it.into())).ok_or("from 1s to 24h, such as 90s, 15m or 1h")
+}
+
+fn prometheus(text: &str) -> Result<Prometheus, &'static str> {
+    let is_plain = |url: &Uri| {
+        url.scheme_str() == Some("http") && url.query().is_none() && !text.contains('@')
+    };
+    let url = text.parse::<Uri>().ok().filter(is_plain);
+    let url = url.ok_or("http://HOST:PORT with an optional path; for a Prometheus with TLS or a password leave it out, and the nodes are scraped directly")?;
+    Ok(Prometheus {
+        server: format!("{}:{}", url.host().unwrap_or_default(), url.port_u16().unwrap_or(80)),
+        prefix: url.path().trim_end_matches('/').to_owned(),
+    })
+}
+
 /// How log lines look.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum LogFormat {
@@ -111,6 +178,16 @@ mod tests {
         let cli = Cli::try_parse_from(["stator-operator"]).expect("no option is required");
         assert!(cli.watch_namespaces.is_empty());
         assert!(cli.nodes.image.starts_with("stator.dev/node:"));
+    }
+
+    #[test]
+    fn prometheus_is_named_by_a_plain_url() {
+        let parts = |url| prometheus(url).map(|it| it.server + " " + &it.prefix).ok();
+        assert_eq!(parts("http://p.monitoring:9090/").as_deref(), Some("p.monitoring:9090 "));
+        assert_eq!(parts("http://mimir/prometheus/").as_deref(), Some("mimir:80 /prometheus"));
+        for wrong in ["p:9090", "https://p", "http://user:word@p", "http://p/?a=b", ""] {
+            assert_eq!(parts(wrong), None, "{wrong}");
+        }
     }
 
     #[test]

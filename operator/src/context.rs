@@ -24,6 +24,7 @@ use crate::error::{Chain, Error};
 use crate::kinds::{NodePoolSpec, Phase, Reason, Verdict};
 use crate::metrics::Metrics;
 use crate::objects::{Object, Platform, Sent};
+use crate::scaling::Scalers;
 
 /// The field manager of all that the operator writes.
 pub(crate) const MANAGER: &str = "stator-operator";
@@ -40,6 +41,7 @@ const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_sec
 pub(crate) struct Context {
     pub(crate) client: Client,
     pub(crate) clusters: Clusters,
+    pub(crate) scalers: Scalers,
     pub(crate) metrics: Metrics,
     /// The image of nodes whose pool names none.
     pub(crate) image: String,
@@ -65,6 +67,7 @@ impl Context {
             recorder: Recorder::new(client.clone(), MANAGER.into()),
             client,
             clusters: Clusters::default(),
+            scalers: Scalers::default(),
             metrics,
             image: nodes.image.clone(),
             region: nodes.region.clone(),
@@ -145,10 +148,11 @@ impl Context {
         Api::namespaced_with(self.client.clone(), namespace, &object.resource)
     }
 
-    /// Writes the status of an object.
+    /// Writes the part of an object's status that belongs to this field manager.
     pub(crate) async fn write_status<K>(
         &self,
         object: &K,
+        manager: &str,
         status: &impl Serialize,
     ) -> Result<(), Error>
     where
@@ -164,7 +168,7 @@ impl Context {
             "kind": K::kind(&()),
             "status": status,
         });
-        let how = PatchParams::apply(MANAGER).force();
+        let how = PatchParams::apply(manager).force();
         api.patch_status(&object.name_any(), &how, &Patch::Apply(patch)).await?;
         self.metrics.wrote(&K::kind(&()));
         Ok(())

@@ -2,25 +2,30 @@
 //!
 //! Here are their types, their schemas, and the rules that the API server checks. Every field has an effect. Defaults of a `spec` are
 //! applied by the code that reads it, never by the schema: an object stays as it was written, and tools that compare it with Git find no
-//! difference.
+//! difference. The exception is `replicas`: an HPA cannot read the scale of an object without it.
 
 mod condition;
 mod crd;
 mod node_pool;
 mod reason;
 mod reference;
+mod scaling;
 mod table;
 
-pub use condition::{Phase, Verdict, is_ready};
+pub use condition::{Phase, Verdict, condition, is_ready};
 pub use crd::{definitions, files};
 pub use node_pool::{
     NodePool, NodePoolSpec, NodePoolStatus, PodFields, PodMetadata, PodTemplate, Storage,
     WhenScaled,
 };
 pub use reason::Reason;
+pub use scaling::{AutoGrow, NodeScaling, SCALING_ACTIVE, ScaledPool, ScaledTable, Throughput};
 pub use table::{
     DeletionPolicy, IndexStatus, Partitions, Table, TableObjectSpec, TableObjectStatus,
 };
 
 /// The group of the kinds. The operator's labels and annotations begin with it.
 pub const GROUP: &str = "stator.dev";
+
+/// The nodes of a pool that names no number: one for each replica.
+pub const FEWEST_NODES: i32 = 3;

@@ -9,7 +9,9 @@
 //! A namespace has one cluster, and one [`NodePool`](kinds::NodePool) says what nodes it has. Each
 //! [`Table`](kinds::Table) is declared to the cluster of its namespace through the admin API of any node.
 //!
-//! The operator keeps no state of its own: it may be stopped at any moment, and the next one continues from what it finds. Nodes serve without
+//! Beside that, units, nodes and disks follow the load: see `scaling`.
+//!
+//! The operator keeps no state of its own but recent metrics: it may be stopped at any moment, and the next one continues from what it finds. Nodes serve without
 //! it. It never writes to `spec`, never deletes a disk that may hold data, and never stops a node unless the cluster can do without it.
 
 pub mod authority;
@@ -28,4 +30,5 @@ mod objects;
 mod obstacles;
 pub mod process;
 mod quantity;
+mod scaling;
 mod table;

@@ -11,11 +11,14 @@ use prometheus::{
     TextEncoder,
 };
 
+use crate::kinds::SCALING_ACTIVE;
+
 /// See the module.
 pub(crate) struct Metrics {
     registry: Registry,
     works: IntGauge,
     objects: IntGaugeVec,
+    held: IntGaugeVec,
     reconciles: IntCounterVec,
     seconds: HistogramVec,
     writes: IntCounterVec,
@@ -36,6 +39,13 @@ impl Metrics {
                 "Objects by their kind and namespace, by the condition that is True now, and its reason",
             ),
             &["kind", "object_namespace", "condition", "reason"],
+        )?;
+        let held = IntGaugeVec::new(
+            Opts::new(
+                "stator_operator_scaling_held",
+                "Objects whose condition ScalingActive is False, by their kind and namespace, and its reason",
+            ),
+            &["kind", "object_namespace", "reason"],
         )?;
         let reconciles = IntCounterVec::new(
             Opts::new(
@@ -61,11 +71,12 @@ impl Metrics {
         let registry = prometheus::default_registry().clone();
         registry.register(Box::new(works.clone()))?;
         registry.register(Box::new(objects.clone()))?;
+        registry.register(Box::new(held.clone()))?;
         registry.register(Box::new(reconciles.clone()))?;
         registry.register(Box::new(seconds.clone()))?;
         registry.register(Box::new(writes.clone()))?;
         let stores = Mutex::default();
-        Ok(Self { registry, works, objects, reconciles, seconds, writes, stores })
+        Ok(Self { registry, works, objects, held, reconciles, seconds, writes, stores })
     }
 
     /// From now on this operator works.
@@ -78,14 +89,22 @@ impl Metrics {
     where
         K: Resource<DynamicType = ()> + Clone + Send + Sync + 'static,
     {
-        let (kind, objects) = (K::kind(&()), self.objects.clone());
+        let (kind, objects, held) = (K::kind(&()), self.objects.clone(), self.held.clone());
         let count = move || {
             for object in store.state() {
                 let namespace = object.namespace().unwrap_or_default();
-                let mut conditions = conditions(&object).into_iter().flatten();
-                if let Some(condition) = conditions.find(|it| it.status == "True") {
-                    let labels = [&*kind, &namespace, &condition.type_, &condition.reason];
-                    objects.with_label_values(&labels).inc();
+                for Condition { type_, status, reason, .. } in
+                    conditions(&object).into_iter().flatten()
+                {
+                    match (type_ == SCALING_ACTIVE, status == "True") {
+                        (false, true) => {
+                            objects.with_label_values(&[&*kind, &namespace, type_, reason]).inc()
+                        }
+                        (true, false) => {
+                            held.with_label_values(&[&*kind, &namespace, reason]).inc()
+                        }
+                        (false, false) | (true, true) => {}
+                    }
                 }
             }
         };
@@ -107,6 +126,7 @@ impl Metrics {
         // Locked to the end: two requests at once would count all objects twice.
         let stores = self.stores.lock().unwrap_or_else(PoisonError::into_inner);
         self.objects.reset();
+        self.held.reset();
         stores.iter().for_each(|count| count());
         TextEncoder::new().encode(&self.registry.gather(), &mut text)?;
         Ok(text)

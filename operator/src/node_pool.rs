@@ -2,6 +2,7 @@
 //!
 //! [`collect`] finds out what there is, [`plan`] decides, [`apply`] writes objects, and [`actions`] does the rest, such as to restart a node.
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 
 use futures_util::future::join;
@@ -15,7 +16,7 @@ use stator_admin::api::Command;
 
 use self::authorities::Authorities;
 use self::plan::{Plan, PoolAction};
-use crate::context::{Context, Shared, is_paused, requeue};
+use crate::context::{Context, MANAGER, Shared, is_paused, requeue};
 use crate::error::Error;
 use crate::kinds::{NodePool, NodePoolStatus, Phase, Reason, Verdict};
 use crate::objects::Frame;
@@ -38,6 +39,8 @@ mod secrets;
 mod status;
 mod triggers;
 
+pub(crate) use self::observed::Disk;
+
 /// Pools that are reconciled at the same time.
 const AT_ONCE: u16 = 16;
 
@@ -56,8 +59,12 @@ where
         None => (Api::all(client()), Api::all(client())),
     };
     let (store, writer) = reflector::store();
-    // The operator writes into status itself: only other changes matter.
-    let relevant = predicates::generation.combine(predicates::annotations);
+    // The controller writes into status itself: only other changes matter, and what auto-scaling decides.
+    let scaled = |pool: &NodePool| {
+        let scaled = pool.status.as_ref().map(|it| &it.scaled);
+        Some(BuildHasherDefault::<DefaultHasher>::default().hash_one(scaled))
+    };
+    let relevant = predicates::generation.combine(predicates::annotations).combine(scaled);
     let stream = reflector::reflector(writer, watcher(pools, watcher::Config::default()))
         .default_backoff()
         .applied_objects()
@@ -86,7 +93,8 @@ async fn reconcile(pool: &NodePool, context: &Context) -> Result<Action, Error> 
         context.clusters.set(&namespace, None);
         return Ok(Action::await_change());
     }
-    let mut status = pool.status.clone().unwrap_or_default();
+    let pool = &pool.effective();
+    let mut status = pool.status.clone().unwrap_or_default().without_scaling();
     if is_paused(pool) {
         report(pool, &Verdict::paused(), status, context).await?;
         return Ok(Action::await_change());
@@ -95,6 +103,9 @@ async fn reconcile(pool: &NodePool, context: &Context) -> Result<Action, Error> 
         Ok(verdict) => {
             let verdict = obstacles::explain(pool, verdict, &status, context).await?;
             report(pool, &verdict, status, context).await?;
+            if pool.is_scaled() {
+                context.scalers.wake(&namespace);
+            }
             Ok(requeue(verdict.phase))
         }
         Err(error) => {
@@ -111,13 +122,14 @@ async fn report(
     mut status: NodePoolStatus,
     context: &Context,
 ) -> Result<(), Error> {
-    let before = pool.status.as_ref();
+    let before = pool.status.clone().map(NodePoolStatus::without_scaling);
+    let before = before.as_ref();
     let generation = pool.metadata.generation;
     let now = k8s_openapi::jiff::Timestamp::now();
     status.observed_generation = generation;
     status.conditions = verdict.conditions(&status.conditions, generation, now);
     if before != Some(&status) {
-        context.write_status(pool, &status).await?;
+        context.write_status(pool, MANAGER, &status).await?;
         let before = before.map(|it| it.conditions.as_slice()).unwrap_or_default();
         context.announce(pool, verdict, before).await;
     }

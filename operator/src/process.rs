@@ -26,7 +26,7 @@ use kube::api::ListParams;
 use kube::{Api, Client, Config};
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 use tracing_subscriber::EnvFilter;
 
 use crate::cli::{Cli, LogFormat};
@@ -35,12 +35,14 @@ use crate::error::Chain;
 use crate::kinds::{NodePool, NodePoolSpec, Storage, Table};
 use crate::lease::Leadership;
 use crate::metrics::Metrics;
-use crate::{mirrors, node_pool, table};
+use crate::{mirrors, node_pool, scaling, table};
 
 /// The exit code after a second signal: 128 and SIGINT, as in shells.
 const EXIT_IMPATIENT: i32 = 130;
 /// How often to check whether the API server knows the kinds.
 const INTERVAL: Duration = Duration::from_secs(2);
+/// Tables that wait for a new status, at most. Others are found again later.
+const OUTDATED_TABLES: usize = 1_024;
 
 /// Why the process could not start, or go on.
 #[derive(Debug, thiserror::Error)]
@@ -139,11 +141,8 @@ async fn serve(cli: &Cli) -> Result<(), StartError> {
     }
     context.metrics.works();
     tracing::info!(namespaces = ?cli.watch_namespaces, "working");
-    let work = join_all(
-        scopes
-            .into_iter()
-            .map(|scope| run_controllers(&context, scope, cli.mirror_tables, &stopped)),
-    );
+    let work =
+        join_all(scopes.into_iter().map(|scope| run_controllers(&context, scope, cli, &stopped)));
     match &leadership {
         None => _ = work.await,
         Some(leadership) => tokio::select! {
@@ -186,22 +185,32 @@ fn signals() -> io::Result<watch::Receiver<bool>> {
 async fn run_controllers(
     context: &Shared,
     scope: Option<&str>,
-    mirrors_tables: bool,
+    cli: &Cli,
     stopped: &watch::Receiver<bool>,
 ) {
     let (pools, providing) = node_pool::run(context, scope, until(stopped.clone()));
-    let (tables, declaring) = table::run(context, scope, pools.clone(), until(stopped.clone()));
+    let (renew, outdated) = mpsc::channel(OUTDATED_TABLES);
+    let (tables, declaring) =
+        table::run(context, scope, pools.clone(), outdated, until(stopped.clone()));
     context.metrics.count(pools.clone(), |pool| pool.status.as_ref().map(|it| &it.conditions));
     context.metrics.count(tables.clone(), |table| table.status.as_ref().map(|it| &it.conditions));
+    let scalers =
+        scaling::keep(Arc::clone(context), &cli.scaling, pools.clone(), tables.clone(), renew);
+    let scaling = async {
+        tokio::select! {
+            () = scalers => {}
+            () = until(stopped.clone()) => {}
+        }
+    };
     let showing = async {
-        if mirrors_tables {
+        if cli.mirror_tables {
             tokio::select! {
                 () = mirrors::keep(Arc::clone(context), pools, tables) => {}
                 () = until(stopped.clone()) => {}
             }
         }
     };
-    tokio::join!(providing, declaring, showing);
+    tokio::join!(providing, declaring, scaling, showing);
 }
 
 /// Ends when the process is to stop.
@@ -266,7 +275,9 @@ fn pool_defaults(path: Option<&Path>) -> Result<NodePoolSpec, StartError> {
                 size: Quantity("10Gi".to_owned()),
                 storage_class_name: None,
                 when_scaled: None,
+                auto_grow: None,
             },
+            auto_scaling: None,
             suspend: None,
             hold_feature_level: None,
             throughput: None,

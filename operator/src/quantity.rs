@@ -9,6 +9,11 @@ pub(crate) fn compare(one: &str, other: &str) -> Option<Ordering> {
     Some(billionths(one)?.cmp(&billionths(other)?))
 }
 
+/// The value of a quantity, such as bytes or cores.
+pub(crate) fn value(text: &str) -> Option<f64> {
+    Some(billionths(text)? as f64 / 1e9)
+}
+
 /// A quantity in the smallest unit, `n`.
 fn billionths(text: &str) -> Option<i128> {
     let end = text.find(|it: char| !it.is_ascii_digit() && it != '.').unwrap_or(text.len());

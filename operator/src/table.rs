@@ -12,10 +12,11 @@ use kube::runtime::finalizer::{self, Event, finalizer};
 use kube::runtime::reflector::{self, ObjectRef, Store};
 use kube::runtime::{Controller, Predicate, WatchStreamExt, predicates, watcher};
 use kube::{Api, ResourceExt};
+use tokio::sync::mpsc::Receiver;
 use tokio::time::{Interval, MissedTickBehavior, interval};
 
 use self::decide::{Decision, decide};
-use crate::context::{Shared, is_paused, requeue};
+use crate::context::{MANAGER, Shared, is_paused, requeue};
 use crate::error::Error;
 use crate::kinds::{NodePool, Phase, Reason, Table, TableObjectStatus, Verdict};
 
@@ -44,10 +45,12 @@ struct Reconciler {
 }
 
 /// Reconciles all tables of a namespace, or of all, until the process stops. Returns the store of these tables, too.
+/// The status of each table that is sent to `outdated` is renewed.
 pub(crate) fn run<S>(
     context: &Shared,
     namespace: Option<&str>,
     pools: Store<NodePool>,
+    mut outdated: Receiver<ObjectRef<Table>>,
     stop: S,
 ) -> (Store<Table>, impl Future<Output = ()> + use<S>)
 where
@@ -77,6 +80,7 @@ where
     let running = Controller::for_stream(stream, store.clone())
         .watches(changed_pools, watcher::Config::default(), tables_of)
         .reconcile_on(without_nodes(Arc::clone(&reconciler), store.clone()))
+        .reconcile_on(stream::poll_fn(move |context| outdated.poll_recv(context)))
         .with_config(Config::default().concurrency(AT_ONCE))
         .graceful_shutdown_on(stop)
         .run(
@@ -208,14 +212,18 @@ impl Reconciler {
         verdict: &Verdict,
         mut status: TableObjectStatus,
     ) -> Result<(), Error> {
-        let before = table.status.as_ref();
+        let before = table.status.clone().map(TableObjectStatus::without_scaling);
+        let before = before.as_ref();
         let generation = table.metadata.generation;
         status.observed_generation = generation;
         status.conditions = verdict.conditions(&status.conditions, generation, Timestamp::now());
         if before != Some(&status) {
-            self.context.write_status(table, &status).await?;
+            self.context.write_status(table, MANAGER, &status).await?;
             let before = before.map(|it| it.conditions.as_slice()).unwrap_or_default();
             self.context.announce(table, verdict, before).await;
+            if table.is_scaled() {
+                self.context.scalers.wake(&table.namespace().unwrap_or_default());
+            }
         }
         Ok(())
     }

@@ -62,26 +62,37 @@ impl Verdict {
             ("Reconciling", Phase::Reconciling),
             ("Stalled", Phase::Stalled),
         ];
-        let condition = |(kind, phase): (&str, Phase)| {
-            let status = if self.phase == phase { "True" } else { "False" };
-            let same = before.iter().find(|it| it.type_ == kind && it.status == status);
-            Condition {
-                type_: kind.to_owned(),
-                status: status.to_owned(),
-                reason: self.reason.name().to_owned(),
-                message: self.message.clone(),
-                observed_generation: generation,
-                last_transition_time: same
-                    .map_or_else(|| Time(now), |it| it.last_transition_time.clone()),
-            }
-        };
-        all.into_iter().map(condition).collect()
+        let why = (self.reason.name(), &*self.message);
+        all.map(|(kind, phase)| {
+            condition((kind, self.phase == phase), why, before, generation, now)
+        })
+        .into()
     }
 
     /// Whether these conditions have another reason.
     pub fn differs_from(&self, before: &[Condition]) -> bool {
         let is_same = |it: &Condition| it.type_ == "Ready" && it.reason == self.reason.name();
         !before.iter().any(is_same)
+    }
+}
+
+/// One condition of an object of this generation, which had `before`.
+pub fn condition(
+    (kind, is_true): (&str, bool),
+    (reason, message): (&str, &str),
+    before: &[Condition],
+    generation: Option<i64>,
+    now: Timestamp,
+) -> Condition {
+    let status = if is_true { "True" } else { "False" };
+    let same = before.iter().find(|it| it.type_ == kind && it.status == status);
+    Condition {
+        type_: kind.to_owned(),
+        status: status.to_owned(),
+        reason: reason.to_owned(),
+        message: message.to_owned(),
+        observed_generation: generation,
+        last_transition_time: same.map_or_else(|| Time(now), |it| it.last_transition_time.clone()),
     }
 }
 

@@ -7,7 +7,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
 use kube::CustomResourceExt;
 use serde_json::json;
 
-use super::{NodePool, Table, node_pool, reference, table};
+use super::{FEWEST_NODES, NodePool, Table, node_pool, reference, table};
 
 /// A rule in the Common Expression Language, over a whole object: `self`, and `oldSelf` when it is changed.
 pub(super) struct Rule {
@@ -92,6 +92,12 @@ fn definition(
             .try_fold(&mut *schema, |schema, name| schema.properties.as_mut()?.get_mut(*name));
         for field in fields.into_iter().flat_map(|it| it.properties.iter_mut().flatten()) {
             remove_descriptions(field.1);
+        }
+        let replicas = ["spec", "replicas"]
+            .iter()
+            .try_fold(&mut *schema, |schema, name| schema.properties.as_mut()?.get_mut(*name));
+        if let Some(replicas) = replicas {
+            replicas.default = Some(JSON(json!(FEWEST_NODES)));
         }
         if let Some(status) = schema.properties.as_mut().and_then(|it| it.get_mut("status")) {
             // Until the operator has seen an object, its status belongs to none of its generations. Without this default, Flux and Helm

@@ -14,6 +14,8 @@ use serde::{Deserialize, Serialize};
 use stator_admin::api::Throughput;
 
 use super::crd::{Column, Rule};
+use super::{AutoGrow, FEWEST_NODES, NodeScaling, SCALING_ACTIVE, ScaledPool};
+use crate::quantity::compare;
 
 /// The nodes of a cluster, and where they run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema, CustomResource)]
@@ -35,9 +37,13 @@ use super::crd::{Column, Rule};
     )
 )]
 pub struct NodePoolSpec {
-    /// How many nodes there are, over all zones. A cluster begins with three or more.
+    /// How many nodes there are, over all zones. A cluster begins with three or more; 3 if absent. Leave it out if an HPA or autoScaling sets the number.
+    #[serde(default = "fewest_nodes")]
     #[schemars(range(min = 0, max = 300))]
     pub replicas: i32,
+    /// How the number of nodes follows the load. In the mode Auto it takes the place of replicas.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub auto_scaling: Option<NodeScaling>,
     /// The zones of the nodes: values of the label topology.kubernetes.io/zone of hosts. If absent, nodes run wherever there is room, on
     /// different hosts if there are enough. Cannot be changed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -80,6 +86,51 @@ pub struct NodePoolSpec {
     /// Further fields of the nodes' pods, as in a Deployment. A change restarts the nodes, one after the other.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub template: Option<PodTemplate>,
+}
+
+const fn fewest_nodes() -> i32 {
+    FEWEST_NODES
+}
+
+impl NodePool {
+    /// The pool as if a user had written into its `spec` what auto-scaling has decided.
+    #[must_use]
+    pub fn effective(&self) -> Self {
+        let mut pool = self.clone();
+        let status = self.status.clone().unwrap_or_default();
+        if let Some(scaling) = self.spec.auto_scaling.filter(|it| it.is_auto()) {
+            // It begins with the nodes that there are.
+            let before = self.spec.replicas.max(status.replicas);
+            pool.spec.replicas = scaling.clamp(status.scaled.desired_replicas.unwrap_or(before));
+        }
+        if self.spec.storage.auto_grow.is_some() {
+            let size = &mut pool.spec.storage.size.0;
+            for grown in
+                [status.scaled.desired_storage_size, status.storage_size].into_iter().flatten()
+            {
+                if compare(&grown, size).is_some_and(|order| order.is_gt()) {
+                    *size = grown;
+                }
+            }
+        }
+        pool
+    }
+
+    /// Whether it asks for any kind of auto-scaling, or its status still shows some.
+    pub fn is_scaled(&self) -> bool {
+        self.spec.auto_scaling.is_some()
+            || self.spec.storage.auto_grow.is_some()
+            || self.status.as_ref().is_some_and(|it| it.scaled != ScaledPool::default())
+    }
+}
+
+impl NodePoolStatus {
+    /// The part that the controller of pools writes.
+    #[must_use]
+    pub fn without_scaling(mut self) -> Self {
+        self.conditions.retain(|condition| condition.type_ != SCALING_ACTIVE);
+        Self { scaled: ScaledPool::default(), ..self }
+    }
 }
 
 /// Fields of the nodes' pods besides those that every node needs.
@@ -153,6 +204,9 @@ pub struct Storage {
     /// What happens to the disk of a node that has left the cluster; Retain if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub when_scaled: Option<WhenScaled>,
+    /// How it grows before it is full. The StorageClass has to allow that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub auto_grow: Option<AutoGrow>,
 }
 
 /// What happens to the disk of a node that has left the cluster. It holds no data any more.
@@ -193,7 +247,10 @@ pub struct NodePoolStatus {
     /// The URL for clients in this Kubernetes cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub endpoint: Option<String>,
-    /// How the object is: Ready, Reconciling and Stalled.
+    /// What auto-scaling has decided.
+    #[serde(flatten)]
+    pub scaled: ScaledPool,
+    /// How the object is: Ready, Reconciling and Stalled; with autoScaling also ScalingActive.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
@@ -201,7 +258,7 @@ pub struct NodePoolStatus {
 
 /// What `kubectl get` shows.
 pub(super) const COLUMNS: &[Column] = &[
-    Column::new("Nodes", "integer", ".spec.replicas"),
+    Column::new("Nodes", "integer", ".status.replicas"),
     Column::new("Up", "integer", ".status.readyReplicas"),
     Column::READY,
     Column::REASON,
@@ -223,6 +280,20 @@ pub(super) const RULES: &[Rule] = &[
         rule: "has(self.spec.zones) == has(oldSelf.spec.zones) && \
                (!has(self.spec.zones) || self.spec.zones == oldSelf.spec.zones)",
         message: "zones cannot be changed",
+    },
+    Rule {
+        field: ".spec.autoScaling",
+        rule: "!has(self.spec.autoScaling) || !has(self.spec.autoScaling.minReplicas) || \
+               self.spec.autoScaling.minReplicas <= self.spec.autoScaling.maxReplicas",
+        message: "minReplicas is at most maxReplicas",
+    },
+    // The number has one owner. It becomes 3 when it is taken out.
+    Rule {
+        field: ".spec.replicas",
+        rule: "self.spec.replicas == oldSelf.spec.replicas || self.spec.replicas == 3 || \
+               !has(self.spec.autoScaling) || \
+               (has(self.spec.autoScaling.mode) && self.spec.autoScaling.mode == 'Recommend')",
+        message: "autoScaling sets the number of nodes: change its minReplicas, or set its mode to Recommend",
     },
     // StatefulSets are named after zones, and have no capitals, dots or underscores.
     Rule {

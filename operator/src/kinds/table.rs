@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use stator_admin::TableSpec;
 
 use super::crd::{Column, Rule};
+use super::{SCALING_ACTIVE, ScaledTable};
 
 /// A table, with the fields of the AWS controllers for Kubernetes (ACK), and what happens to it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, CustomResource)]
@@ -72,10 +73,32 @@ pub struct TableObjectStatus {
     /// The URL for clients in this Kubernetes cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub endpoint: Option<String>,
-    /// How the object is: Ready, Reconciling and Stalled.
+    /// What auto-scaling has decided.
+    #[serde(flatten)]
+    pub scaled: ScaledTable,
+    /// How the object is: Ready, Reconciling and Stalled; with autoScaling also ScalingActive.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
+}
+
+impl Table {
+    /// Whether it asks for auto-scaling, or its status still shows some.
+    pub fn is_scaled(&self) -> bool {
+        let spec = &self.spec.table;
+        spec.auto_scaling.is_some()
+            || spec.global_secondary_indexes.iter().any(|index| index.auto_scaling.is_some())
+            || self.status.as_ref().is_some_and(|it| it.scaled != ScaledTable::default())
+    }
+}
+
+impl TableObjectStatus {
+    /// The part that the controller of tables writes.
+    #[must_use]
+    pub fn without_scaling(mut self) -> Self {
+        self.conditions.retain(|condition| condition.type_ != SCALING_ACTIVE);
+        Self { scaled: ScaledTable::default(), ..self }
+    }
 }
 
 /// A global secondary index of a table.
@@ -269,6 +292,13 @@ pub(super) const RULES: &[Rule] = &[
         rule: "has(self.spec.provisionedThroughput) != \
                (has(self.spec.billingMode) && self.spec.billingMode == 'PAY_PER_REQUEST')",
         message: "provisionedThroughput is required unless billingMode is PAY_PER_REQUEST, and cannot be given then",
+    },
+    Rule {
+        field: ".spec",
+        rule: "has(self.spec.provisionedThroughput) || (!has(self.spec.autoScaling) && \
+               (!has(self.spec.globalSecondaryIndexes) || \
+               self.spec.globalSecondaryIndexes.all(i, !has(i.autoScaling))))",
+        message: "autoScaling needs provisionedThroughput, where the units begin",
     },
     Rule {
         field: ".spec.onDemandThroughput",

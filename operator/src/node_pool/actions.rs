@@ -141,7 +141,7 @@ async fn grow(claims: &Api<PersistentVolumeClaim>, node: &str, size: &str) -> Re
         Err(kube::Error::Api(refused)) if matches!(refused.code, 403 | 422) => {
             let why = &refused.message;
             Err(Failure::Growth(format!(
-                "disks cannot grow to {size}: allow expansion in the StorageClass, or put storage.size back ({why})"
+                "disks cannot grow to {size}: allow expansion in the StorageClass, or put storage.size back and take autoGrow out ({why})"
             )))
         }
         grown => Ok(grown.map(|_| ())?),

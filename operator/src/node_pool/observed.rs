@@ -48,15 +48,15 @@ pub(super) struct Set {
 
 /// The claim of a disk.
 #[derive(Clone, Debug)]
-pub(super) struct Disk {
+pub(crate) struct Disk {
     /// The node that it belongs to.
-    pub(super) node: String,
+    pub(crate) node: String,
     /// The size that the claim requests.
     pub(super) requested: String,
     /// The StorageClass that it comes from.
     pub(super) class: Option<String>,
     /// The size that it has; `None` until there is a disk.
-    pub(super) capacity: Option<String>,
+    pub(crate) capacity: Option<String>,
     /// It is being deleted. No new pod can use it.
     pub(super) is_deleted: bool,
     /// It stays, with its data, until the operator releases it.
@@ -182,7 +182,7 @@ fn waits(container: &ContainerStatus) -> Option<String> {
 
 impl Disk {
     /// The disk of a node, if the claim is for one.
-    pub(super) fn of(claim: &PersistentVolumeClaim) -> Option<Self> {
+    pub(crate) fn of(claim: &PersistentVolumeClaim) -> Option<Self> {
         let capacity = claim.status.as_ref().and_then(|it| it.capacity.as_ref()?.get(STORAGE));
         Some(Self {
             node: claim.name_any().strip_prefix("data-")?.to_owned(),

@@ -101,7 +101,7 @@ where
 /// Whether the conditions of a pool at rest differ from what its nodes report.
 fn is_outdated(pool: &NodePool, cluster: &Cluster) -> bool {
     let conditions = pool.status.iter().flat_map(|status| &status.conditions);
-    let reason = conditions.map(|it| it.reason.as_str()).next();
+    let reason = conditions.filter(|it| it.type_ == "Ready").map(|it| it.reason.as_str()).next();
     let found = plan::trouble(cluster).map_or(Reason::NodesReady, |verdict| verdict.reason);
     [Reason::NodesReady, Reason::DisksFull].iter().any(|it| reason == Some(it.name()))
         && reason != Some(found.name())

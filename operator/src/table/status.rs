@@ -25,7 +25,7 @@ fn was_accepted(status: &TableObjectStatus) -> bool {
 
 /// What is reported of a table unless the nodes confirm it now.
 pub(super) fn last_known(object: &Table) -> TableObjectStatus {
-    let status = object.status.clone().unwrap_or_default();
+    let status = object.status.clone().unwrap_or_default().without_scaling();
     TableObjectStatus { accepted_generation: None, ..status }
 }
 

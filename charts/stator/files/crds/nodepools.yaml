@@ -15,7 +15,7 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
-    - jsonPath: .spec.replicas
+    - jsonPath: .status.replicas
       name: Nodes
       type: integer
     - jsonPath: .status.readyReplicas
@@ -44,6 +44,34 @@ spec:
           spec:
             description: The nodes of a cluster, and where they run.
             properties:
+              autoScaling:
+                description: >-
+                  How the number of nodes follows the load. In the mode Auto it takes the place
+                  of replicas.
+                properties:
+                  maxReplicas:
+                    description: The most nodes.
+                    format: int32
+                    maximum: 300.0
+                    minimum: 3.0
+                    type: integer
+                  minReplicas:
+                    description: The fewest nodes; 3 if absent.
+                    format: int32
+                    maximum: 300.0
+                    minimum: 3.0
+                    type: integer
+                  mode:
+                    description: >-
+                      Whether the operator scales (`Auto`, also if absent), or only shows in the
+                      status what it would do (`Recommend`).
+                    enum:
+                    - Auto
+                    - Recommend
+                    type: string
+                required:
+                - maxReplicas
+                type: object
               holdFeatureLevel:
                 description: |-
                   If true, nodes write nothing that the previous version cannot read, so that the image can be set back. Otherwise that is impossible
@@ -65,7 +93,10 @@ spec:
                 minLength: 1
                 type: string
               replicas:
-                description: How many nodes there are, over all zones. A cluster begins with three or more.
+                default: 3
+                description: >-
+                  How many nodes there are, over all zones. A cluster begins with three or more;
+                  3 if absent. Leave it out if an HPA or autoScaling sets the number.
                 format: int32
                 maximum: 300.0
                 minimum: 0.0
@@ -188,6 +219,29 @@ spec:
               storage:
                 description: The disk of each node.
                 properties:
+                  autoGrow:
+                    description: How it grows before it is full. The StorageClass has to allow that.
+                    properties:
+                      maxSize:
+                        description: Up to this size, such as 1Ti.
+                        maxLength: 16
+                        pattern: ^[0-9]{1,9}(\.[0-9]{1,3})?[MGT]i?$
+                        type: string
+                      stepPercent:
+                        description: By this percentage of their size; 20 if absent.
+                        format: int32
+                        maximum: 400.0
+                        minimum: 5.0
+                        type: integer
+                      thresholdPercent:
+                        description: All disks grow when this percentage of one is used; 80 if absent.
+                        format: int32
+                        maximum: 95.0
+                        minimum: 10.0
+                        type: integer
+                    required:
+                    - maxSize
+                    type: object
                   size:
                     description: >-
                       Its size, such as 100Gi. It can grow if the StorageClass allows that, but never
@@ -855,7 +909,6 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
             required:
-            - replicas
             - storage
             type: object
           status:
@@ -867,7 +920,7 @@ spec:
                 description: "The id of the cluster: 32 hexadecimal digits that never change."
                 type: string
               conditions:
-                description: "How the object is: Ready, Reconciling and Stalled."
+                description: "How the object is: Ready, Reconciling and Stalled; with autoScaling also ScalingActive."
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
@@ -917,6 +970,17 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              desiredReplicas:
+                description: >-
+                  How many nodes there are to be, in place of spec.replicas. Only with
+                  autoScaling in the mode Auto.
+                format: int32
+                type: integer
+              desiredStorageSize:
+                description: >-
+                  The size that storage.autoGrow has chosen. It counts if it is larger than
+                  storage.size.
+                type: string
               endpoint:
                 description: The URL for clients in this Kubernetes cluster.
                 type: string
@@ -930,6 +994,10 @@ spec:
                 type: integer
               readyReplicas:
                 description: How many of them serve.
+                format: int32
+                type: integer
+              recommendedReplicas:
+                description: How many nodes the load asks for.
                 format: int32
                 type: integer
               replicas:
@@ -957,6 +1025,15 @@ spec:
           rule: >-
             has(self.spec.zones) == has(oldSelf.spec.zones) && (!has(self.spec.zones) ||
             self.spec.zones == oldSelf.spec.zones)
+        - fieldPath: .spec.autoScaling
+          message: minReplicas is at most maxReplicas
+          rule: "!has(self.spec.autoScaling) || !has(self.spec.autoScaling.minReplicas) || self.spec.autoScaling.minReplicas <= self.spec.autoScaling.maxReplicas"
+        - fieldPath: .spec.replicas
+          message: "autoScaling sets the number of nodes: change its minReplicas, or set its mode to Recommend"
+          rule: >-
+            self.spec.replicas == oldSelf.spec.replicas || self.spec.replicas == 3 ||
+            !has(self.spec.autoScaling) || (has(self.spec.autoScaling.mode) &&
+            self.spec.autoScaling.mode == 'Recommend')
         - fieldPath: .spec.zones
           message: zones differ by more than capitals, dots and underscores
           rule: "!has(self.spec.zones) || self.spec.zones.all(z, self.spec.zones.exists_one(o, o.lowerAscii().replace('.', '-').replace('_', '-') == z.lowerAscii().replace('.', '-').replace('_', '-')))"

@@ -3,6 +3,11 @@
 //! They take any KUBECONFIG, and say that they are skipped where there is none; with CI=true that is a failure. Each works in a
 //! namespace of its own, which a failed one leaves behind to be looked at.
 
+#![expect(
+    clippy::indexing_slicing,
+    reason = "objects are JSON, and a test is to fail if one has another shape"
+)]
+
 mod accept;
 mod app;
 mod capacity;

@@ -98,6 +98,31 @@ impl Namespace {
         self.ours(kind).patch(name, &parameters, &Patch::Apply(object)).await
     }
 
+    /// Asserts that a server-side diff of this manifest, as Argo CD and Flux make it, is empty.
+    pub(crate) async fn assert_no_drift(&self, manifest: &Value) {
+        let api = self.ours(manifest["kind"].as_str().expect("an object has a kind"));
+        let name = manifest["metadata"]["name"].as_str().expect("an object has a name");
+        let how = PatchParams::apply("e2e").dry_run();
+        let applied =
+            api.patch(name, &how, &Patch::Apply(manifest)).await.expect("nothing conflicts");
+        let live = api.get(name).await.expect("it is there");
+        assert_eq!(applied.data["spec"], live.data["spec"]);
+        assert_eq!(applied.metadata.generation, live.metadata.generation);
+    }
+
+    /// Waits until the status of a Table or a NodePool is so, and returns it.
+    pub(crate) async fn until_status(
+        &self,
+        (kind, name): (&str, &str),
+        what: &str,
+        is_so: impl Fn(&Value) -> bool,
+    ) -> Value {
+        let is_so =
+            |object: Option<&DynamicObject>| object.is_some_and(|it| is_so(&it.data["status"]));
+        self.until(self.ours(kind), what, name, is_so).await.expect("it is there").data["status"]
+            .take()
+    }
+
     /// Waits until a Table or a NodePool is Ready.
     pub(crate) async fn until_ready(&self, kind: &str, name: &str) -> DynamicObject {
         let found =
@@ -189,6 +214,27 @@ pub(crate) fn is_ready(object: Option<&DynamicObject>) -> bool {
         condition["status"] == "True"
             && condition["observedGeneration"].as_i64() == object.metadata.generation
     })
+}
+
+/// The same as [`table`], with so many write units, which follow the load from 20 up.
+pub(crate) fn scaled_table(name: &str, units: i64) -> Value {
+    let mut table = table(name);
+    table["spec"]["billingMode"] = json!("PROVISIONED");
+    table["spec"]["provisionedThroughput"] =
+        json!({"readCapacityUnits": 5, "writeCapacityUnits": units});
+    table["spec"]["autoScaling"] = json!({"write": {"minCapacity": 20, "maxCapacity": 10_000}});
+    table
+}
+
+/// The write units in the status of a table that is scaled.
+pub(crate) fn write_units(status: &Value) -> i64 {
+    status["provisionedThroughput"]["writeCapacityUnits"].as_i64().unwrap_or(0)
+}
+
+/// The reason of the condition ScalingActive in a status.
+pub(crate) fn scaling_reason(status: &Value) -> Option<&str> {
+    status["conditions"].as_array()?.iter().find(|it| it["type"] == "ScalingActive")?["reason"]
+        .as_str()
 }
 
 /// A table whose key is the text `id`, as the application of these tests needs it.

@@ -1,0 +1,129 @@
+//! How many nodes the load asks for: a pure function of the totals of CPU, disks and replicas.
+
+use super::history::{History, range, whole};
+use super::sample::{Metric, TOTAL};
+use crate::cli::Scaling;
+use crate::kinds::{NodePoolSpec, NodeScaling};
+use crate::quantity;
+
+/// What one node is to bear at most: a part of its CPU, a part of its disk, replicas.
+const CPU: f64 = 0.6;
+const DISK: f64 = 0.7;
+const REPLICAS: f64 = 1_000.0;
+/// Nodes go only if the others stay below this part of that. Otherwise a load near a limit would move data back and forth.
+const AFTERWARDS: f64 = 0.8;
+
+/// A number of nodes, and what asks for it.
+#[derive(Debug, PartialEq)]
+pub(super) struct Recommendation {
+    pub(super) nodes: i32,
+    pub(super) reason: String,
+}
+
+/// The cores that a node may use by its limit, which may be a fraction.
+pub(super) fn cpu_limit(spec: &NodePoolSpec) -> f64 {
+    let limit = spec.resources.as_ref().and_then(|it| it.limits.as_ref()?.get("cpu"));
+    limit
+        .and_then(|it| quantity::value(&it.0))
+        .filter(|cores| *cores > 0.0)
+        .unwrap_or(f64::INFINITY)
+}
+
+/// Decides for a pool with this [effective](crate::kinds::NodePool::effective) `spec`. `None`: its number of nodes is right, as far as is known.
+pub(super) fn recommend(
+    spec: &NodePoolSpec,
+    bounds: NodeScaling,
+    history: &History,
+    settings: &Scaling,
+) -> Option<Recommendation> {
+    let limits = [
+        ("CPU", Metric::Cpu, CPU),
+        ("disk", Metric::Disk, DISK * growth(spec)),
+        ("replicas", Metric::Replicas, REPLICAS),
+    ];
+    let needed = |window, pick: fn((f64, f64)) -> f64| {
+        let each = limits.iter().map(|(name, metric, limit)| {
+            Some((
+                name,
+                pick(range(history.get(*metric, TOTAL), settings.samples(window))?) / limit,
+            ))
+        });
+        let (name, needed) = each
+            .collect::<Option<Vec<_>>>()?
+            .into_iter()
+            .max_by(|one, other| one.1.total_cmp(&other.1))?;
+        // Each zone has a whole copy of the data, so the smallest one decides.
+        let zones = spec.zones.as_ref().map_or(1, |zones| zones.len().max(1)) as u64;
+        let nodes = whole(needed).div_ceil(zones).saturating_mul(zones);
+        let nodes = bounds.clamp(i32::try_from(nodes).unwrap_or(i32::MAX));
+        Some(Recommendation { nodes, reason: format!("{name} for {needed:.1} nodes") })
+    };
+    let more = needed(settings.scale_out_after, |(lowest, _)| lowest);
+    let fewer = needed(settings.nodes_scale_in_after, |(_, highest)| highest / AFTERWARDS);
+    more.filter(|it| it.nodes > spec.replicas).or(fewer.filter(|it| it.nodes < spec.replicas))
+}
+
+/// By which factor disks may still grow. That comes before more nodes.
+fn growth(spec: &NodePoolSpec) -> f64 {
+    let most = spec.storage.auto_grow.as_ref().and_then(|it| quantity::value(&it.max_size));
+    most.zip(quantity::value(&spec.storage.size.0))
+        .map_or(1.0, |(most, size)| (most / size).max(1.0))
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use super::*;
+    use crate::kinds::AutoGrow;
+    use crate::layout::tests::spec;
+    use crate::scaling::sample::Sample;
+    use crate::scaling::weeks::settings;
+
+    pub(in crate::scaling) const BOUNDS: NodeScaling =
+        NodeScaling { mode: None, min_replicas: None, max_replicas: 30 };
+
+    /// A sample in which one node has all that, and 4 cores that are limited to 2.
+    pub(in crate::scaling) fn usage(cpu: f64, disk: f64, replicas: f64) -> Sample {
+        let values = [
+            (Metric::Cpu, 2.0 * cpu),
+            (Metric::Cores, 4.0),
+            (Metric::Disk, disk),
+            (Metric::Replicas, replicas),
+        ];
+        Sample(values.map(|(metric, value)| ((metric, "a".to_owned()), value)).into())
+            .with_totals(2.0)
+    }
+
+    fn after(spec: &NodePoolSpec, minutes: usize, sample: &Sample) -> Option<i32> {
+        let mut history = History::default();
+        (0..minutes).for_each(|_| history.push(sample.clone(), &settings()));
+        recommend(spec, BOUNDS, &history, &settings()).map(|it| it.nodes)
+    }
+
+    #[test]
+    fn the_scarcest_resource_decides_in_whole_zones_and_within_the_bounds() {
+        let (plain, zoned) = (spec(3, &[]), spec(3, &["a", "b", "c"]));
+        for sample in [usage(1.9, 0.0, 0.0), usage(0.0, 2.2, 0.0), usage(1.0, 1.0, 3_100.0)] {
+            assert_eq!([1, 2].map(|minutes| after(&plain, minutes, &sample)), [None, Some(4)]);
+            assert_eq!(after(&zoned, 2, &sample), Some(6));
+        }
+        assert_eq!(after(&zoned, 2, &usage(1e30, 0.0, 0.0)), Some(30));
+        let mut growing = plain;
+        growing.storage.auto_grow = Some(AutoGrow {
+            threshold_percent: None,
+            step_percent: None,
+            max_size: "2Gi".to_owned(),
+        });
+        assert_eq!(after(&growing, 2, &usage(0.0, 2.2, 0.0)), None);
+    }
+
+    #[test]
+    fn nodes_go_after_half_an_hour_if_the_others_keep_a_margin() {
+        let six = spec(6, &["a", "b", "c"]);
+        assert_eq!(
+            [29, 30].map(|minutes| after(&six, minutes, &usage(1.4, 0.0, 0.0))),
+            [None, Some(3)]
+        );
+        assert_eq!(after(&six, 30, &usage(1.5, 0.0, 0.0)), None);
+        assert_eq!(after(&six, 30, &usage(0.0, 1.7, 0.0)), None);
+    }
+}

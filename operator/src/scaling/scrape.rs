@@ -1,0 +1,91 @@
+//! Reads the metrics of a node from the node itself.
+
+use stator_admin_client::{Client, fetch};
+use strum::VariantArray;
+use tokio::time::Instant;
+
+use super::sample::{Metric, Sample};
+use crate::objects;
+
+const STARTED: &str = "process_start_time_seconds";
+
+/// The metrics of one node, with counters as they are.
+#[derive(Debug)]
+pub(super) struct Scrape {
+    at: Instant,
+    /// When its process started.
+    started: Option<f64>,
+    pub(super) values: Sample,
+}
+
+impl Scrape {
+    /// `None` if the node does not answer.
+    pub(super) async fn of(node: &str, namespace: &str, client: &Client) -> Option<Self> {
+        let address = objects::admin_address(node, namespace);
+        let text = fetch(&address, "/metrics", client.tls.as_ref(), client.connect_time).await;
+        let text = text.inspect_err(|error| tracing::debug!(node, %error, "no metrics")).ok()?;
+        Some(Self::parse(node, &String::from_utf8_lossy(&text), Instant::now()))
+    }
+
+    /// The labels that are read are names and ids: none has a space, a comma or a quote.
+    pub(super) fn parse(node: &str, text: &str, at: Instant) -> Self {
+        let mut scrape = Self { at, started: None, values: Sample::default() };
+        for (series, value) in text.lines().filter_map(|line| line.split_once(' ')) {
+            let (name, labels) = series.split_once('{').unwrap_or((series, ""));
+            let Ok(value) = value.parse() else { continue };
+            let label = |wanted: &str| {
+                let mut pairs = labels.split([',', '}']).filter_map(|pair| pair.split_once('='));
+                let found =
+                    pairs.find(|(name, _)| *name == wanted).map(|(_, it)| it.trim_matches('"'));
+                found.or((wanted == "pod").then_some(node))
+            };
+            if name == STARTED {
+                scrape.started = Some(value);
+            } else if let Some(metric) = Metric::VARIANTS.iter().find(|it| it.name() == name) {
+                scrape.values.add(metric.series(label), value);
+            }
+        }
+        scrape
+    }
+
+    /// The values, with the rates of counters since an earlier scrape; `None` if that was of another process.
+    pub(super) fn since(&self, before: &Self) -> Option<Sample> {
+        let seconds = self.at.duration_since(before.at).as_secs_f64();
+        let rates = self.values.0.iter().filter_map(|(series, value)| {
+            if !series.0.is_counter() {
+                return Some((series.clone(), *value));
+            }
+            // A counter falls if another table has taken the name.
+            let more = value - before.values.0.get(series).filter(|it| *it <= value)?;
+            Some((series.clone(), more / seconds))
+        });
+        (self.started == before.started && seconds > 0.0).then(|| Sample(rates.collect()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn counters_become_rates_unless_the_node_has_restarted() {
+        let scrape = |started: u32, units: u32, at| {
+            let text = format!(
+                "# HELP stator_server_cores Cores.\nstator_server_cores 4\n{STARTED} {started}\n\
+                 stator_capacity_consumed_units_total{{index=\"\",kind=\"read\",table=\"a.b\"}} {units}\n\
+                 stator_replica_partitions_asleep 7\n"
+            );
+            Scrape::parse("node-0", &text, at)
+        };
+        let now = Instant::now();
+        let (before, later) = (scrape(1, 100, now), now + Duration::from_secs(10));
+        let expected = [
+            ((Metric::Consumed, "a.b//read".to_owned()), 2.5),
+            ((Metric::Cores, "node-0".to_owned()), 4.0),
+        ];
+        assert_eq!(scrape(1, 125, later).since(&before), Some(Sample(expected.into())));
+        assert_eq!(scrape(2, 125, later).since(&before), None);
+    }
+}
