@@ -38,6 +38,22 @@ defaultPool:
 # Whether tables that clients create by CreateTable are shown as Table objects, too.
 mirrorApiTables: true
 
+# The Prometheus that scrapes the nodes, such as http://prometheus-operated.monitoring:9090. Auto-scaling then goes by its metrics, which need the
+# labels `namespace` and `pod`, as `podMonitor` gives them. If it is empty, the operator scrapes the nodes itself.
+prometheus: {url: ""}
+
+# The windows of auto-scaling, each in s, m or h.
+autoScaling:
+  # How often metrics are read. Prometheus has to scrape at least twice as often.
+  interval: 1m
+  # For how long the load is too high before units or nodes are added.
+  scaleOutAfter: 2m
+  # For how long it is low before units are taken away, and before nodes are.
+  scaleInAfter: 15m
+  nodesScaleInAfter: 30m
+  # A partition is split if its trend over this time reaches a limit within the same time.
+  splitAhead: 1h
+
 # Names of the Secrets for pulling images.
 imagePullSecrets: []
 
@@ -47,5 +63,7 @@ serviceMonitor: false
 podMonitor: false
 # Whether it gets the alerts of `files/alerts.yaml`. They need the kind PrometheusRule, and both kinds of metrics.
 prometheusRule: false
+# Whether a ConfigMap has the dashboard of `files/dashboard.json`, with the label by which the sidecar of Grafana finds it.
+grafanaDashboard: false
 # Labels of these objects. Prometheus may select by some: that of the chart kube-prometheus-stack needs `{release: NAME-OF-ITS-RELEASE}`.
 monitorLabels: {}

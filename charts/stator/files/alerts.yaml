@@ -39,6 +39,18 @@ groups:
         Its message says what it waits for, such as a host with room, an image, or a node that is not reached:
         kubectl get tables,nodepools --namespace {{ $labels.object_namespace }} --output wide
       runbook_url: https://github.com/stator-db/stator/blob/main/docs/kubernetes.md#what-conditions-mean
+  - alert: StatorScalingHeld
+    expr: >-
+      sum by (object_namespace) (stator_operator_scaling_held) > 0
+      unless on (object_namespace) stator_operator_objects{reason="Suspended"}
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: Units and nodes in {{ $labels.object_namespace }} do not follow the load
+      description: >-
+        Metrics are missing, old or wrong. The condition ScalingActive says which:
+        kubectl describe tables,nodepools --namespace {{ $labels.object_namespace }}
+      runbook_url: https://github.com/stator-db/stator/blob/main/docs/auto-scaling.md#metrics
   - alert: StatorDiskFills
     expr: stator_server_disk_lasts_seconds >= 0 and stator_server_disk_lasts_seconds < 21600
     for: 15m

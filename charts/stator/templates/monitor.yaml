@@ -56,3 +56,15 @@ metadata:
   labels: {{- include "stator.monitorLabels" . | nindent 4 }}
 spec: {{- .Files.Get "files/alerts.yaml" | nindent 2 }}
 {{- end }}
+{{- if .Values.grafanaDashboard }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "stator.name" . | trimSuffix "-operator" }}-dashboard
+  labels:
+    {{- include "stator.monitorLabels" . | nindent 4 }}
+    grafana_dashboard: "1"
+data:
+  stator.json: {{ .Files.Get "files/dashboard.json" | quote }}
+{{- end }}

@@ -74,6 +74,14 @@ spec:
         {{- end }}
         - name: STATOR_MIRROR_TABLES
           value: {{ .Values.mirrorApiTables | quote }}
+        {{- with (.Values.prometheus).url }}
+        - name: STATOR_PROMETHEUS_URL
+          value: {{ . | quote }}
+        {{- end }}
+        {{- range $window, $time := .Values.autoScaling }}
+        - name: STATOR_{{ $window | replace "interval" "scalingInterval" | snakecase | upper }}
+          value: {{ $time }}
+        {{- end }}
         - name: RUST_LOG
           value: {{ .Values.operator.log | quote }}
         ports:
