@@ -1,5 +1,6 @@
 //! An application that uses a table, and checks every answer. Tests run it in a pod: `stator-app TABLE TRIES`, or `stator-app TABLE until-stopped`
-//! and later, in another pod, `stator-app TABLE stop`. `follow` reads the stream of the table; `make` and `delete` are for tables without an object.
+//! and later, in another pod, `stator-app TABLE stop`. `follow` reads the stream of the table; `flood` loads it until the pod is deleted;
+//! `make` and `delete` are for tables without an object.
 //!
 //! All its configuration comes from the environment, as for every program with an AWS SDK, and it retries as the SDK does by default. Some writers
 //! have their own items ([`own`]), the others share theirs ([`shared`]). It prints a report, and fails if a request failed or an answer was wrong.
@@ -9,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
+use aws_sdk_dynamodb::types::AttributeValue;
 
 use crate::report::Report;
 use crate::table::Table;
@@ -34,7 +36,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 async fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let [table, task] = arguments.as_slice() else {
-        eprintln!("usage: stator-app TABLE TRIES|until-stopped|stop|follow|make|delete");
+        eprintln!("usage: stator-app TABLE TRIES|until-stopped|stop|follow|flood|make|delete");
         return ExitCode::from(2);
     };
     let http = aws_smithy_http_client::Builder::new().build_http();
@@ -44,6 +46,7 @@ async fn main() -> ExitCode {
         "make" => table.make().await.map(|()| Report::default()),
         "delete" => table.delete().await.map(|()| Report::default()),
         "follow" => stream::follow(&table, &aws_sdk_dynamodbstreams::Client::new(&config)).await,
+        "flood" => Ok(flood(&table).await),
         "stop" => table.put(STOP, 0).await.map(|()| Report::default()),
         "until-stopped" => {
             let until = Until::stopped();
@@ -73,6 +76,20 @@ async fn listen(table: Table, until: Until) {
         tokio::time::sleep(LOOK_EVERY).await;
     }
     until.stop();
+}
+
+/// Writes items of 20 units as fast as the table takes them, for ever.
+async fn flood(table: &Table) -> Report {
+    let write = async |writer: u64| {
+        for number in (0..64).cycle() {
+            let put = table.client.put_item().table_name(&table.name);
+            let put = put.item("id", AttributeValue::S(format!("{writer}-{number}")));
+            // Many are throttled, and the SDK pauses then.
+            let _ = put.item("text", AttributeValue::S("x".repeat(20_000))).send().await;
+        }
+    };
+    tokio::join!(write(0), write(1), write(2), write(3));
+    Report::default()
 }
 
 /// Runs all writers.

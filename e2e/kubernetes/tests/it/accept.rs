@@ -9,6 +9,8 @@ mod many_tables;
 mod mistakes;
 mod obstacles;
 mod operators;
+mod prometheus;
 mod released;
+mod scaling;
 mod settings;
 mod versions;

@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use kube::api::{LogParams, PostParams};
+use kube::api::{DeleteParams, LogParams, PostParams};
 use kube::runtime::wait::conditions::is_pod_running;
 use serde_json::json;
 
@@ -94,6 +94,12 @@ impl App {
         let found = self.end(what).await;
         println!("           {}", found.figures());
         assert!(found.is_good, "{what}: {}", found.printed);
+    }
+
+    /// Ends it at once.
+    pub(crate) async fn kill(self) {
+        let now = DeleteParams::default().grace_period(0);
+        self.namespace.api::<Pod>().delete(&self.pod, &now).await.expect("a pod can be deleted");
     }
 
     /// Stops it, and prints its report.

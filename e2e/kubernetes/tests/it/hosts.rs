@@ -10,6 +10,9 @@ use crate::pool;
 /// The path of the small disk of a host.
 const DISK: &str = "/mnt/e2e-small-disk";
 
+/// Where the volumes of claims are mounted.
+const VOLUMES: &str = "/var/local-path-provisioner";
+
 /// A failure of a host, which ends when this is dropped, even if the test fails.
 pub(crate) struct Outage {
     mend: Command,
@@ -60,6 +63,12 @@ pub(crate) fn fill_disk(host: &str) -> Outage {
     let available = format!("$(df --output=avail --block-size=1M {DISK} | tail -n 1)");
     let fill = format!("fallocate --length $(({available} - 100))MiB {DISK}/filler");
     Outage::begin(inside(host, &fill), inside(host, &format!("rm {DISK}/filler")))
+}
+
+/// Fills so many MiB of a volume of this host.
+pub(crate) fn fill_volume(host: &str, volume: &str, mebibytes: u32) {
+    let fill = format!("cd {VOLUMES}/{volume}_*/ && fallocate --length {mebibytes}MiB filler");
+    run(&mut inside(host, &fill)).unwrap_or_else(|complaint| panic!("{complaint}"));
 }
 
 fn freeze(host: &str, find: &str) -> Outage {

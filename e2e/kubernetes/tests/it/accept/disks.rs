@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::{Node, PersistentVolume, PersistentVolumeClaim};
 use k8s_openapi::api::storage::v1::StorageClass;
 use kube::api::{DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::app::App;
 use crate::hosts::{self, Outage};
@@ -21,18 +21,7 @@ const CLASS: &str = "e2e-growing";
 #[tokio::test]
 async fn an_application_misses_nothing_while_disks_grow() {
     in_namespace("e2e-disks", async |namespace| {
-        let class = json!({
-            "apiVersion": "storage.k8s.io/v1",
-            "kind": "StorageClass",
-            "metadata": {"name": CLASS},
-            "provisioner": "rancher.io/local-path",
-            "volumeBindingMode": "WaitForFirstConsumer",
-            "allowVolumeExpansion": true,
-        });
-        let classes: Api<StorageClass> = Api::all(namespace.client.clone());
-        let made = classes.patch(CLASS, &PatchParams::apply("e2e"), &Patch::Apply(class)).await;
-        made.expect("a class can be made");
-        namespace.apply(&pool::with_disks_of(CLASS)).await.expect("a pool can be applied");
+        namespace.apply(&growing_pool(namespace).await).await.expect("a pool can be applied");
         let app = App::at_work(namespace).await;
         let nodes = uids(namespace).await;
 
@@ -41,19 +30,7 @@ async fn an_application_misses_nothing_while_disks_grow() {
             readiness(pool).is_some_and(|it| it["reason"] == "DisksGrowing")
         };
         namespace.until(namespace.ours("NodePool"), "the pool says so", "default", says).await;
-        let claims = namespace.api::<PersistentVolumeClaim>();
-        for claim in claims.list(&ListParams::default()).await.expect("claims can be listed") {
-            let name = claim.name_any();
-            let asks = |claim: Option<&PersistentVolumeClaim>| {
-                claim.is_some_and(|claim| {
-                    json!(claim.spec).pointer("/resources/requests/storage") == Some(&json!("2Gi"))
-                })
-            };
-            namespace.until(claims.clone(), &format!("{name} asks for more"), &name, asks).await;
-            let larger = Patch::Merge(json!({"status": {"capacity": {"storage": "2Gi"}}}));
-            let done = claims.patch_status(&name, &PatchParams::default(), &larger).await;
-            done.expect("a disk can be said to be larger");
-        }
+        grow_claims(namespace, "2Gi").await;
         let pool = namespace.until_ready("NodePool", "default").await;
         assert_eq!(pool.data["status"]["storageSize"], "2Gi");
         // What makes more nodes makes them with larger disks, and those that run are the same as before.
@@ -71,6 +48,39 @@ async fn an_application_misses_nothing_while_disks_grow() {
         app.has_missed_nothing().await;
     })
     .await;
+}
+
+/// Creates a class whose disks may grow, and returns a pool with them.
+pub(super) async fn growing_pool(namespace: &Namespace) -> Value {
+    let class = json!({
+        "apiVersion": "storage.k8s.io/v1",
+        "kind": "StorageClass",
+        "metadata": {"name": CLASS},
+        "provisioner": "rancher.io/local-path",
+        "volumeBindingMode": "WaitForFirstConsumer",
+        "allowVolumeExpansion": true,
+    });
+    let classes: Api<StorageClass> = Api::all(namespace.client.clone());
+    let made = classes.patch(CLASS, &PatchParams::apply("e2e"), &Patch::Apply(class)).await;
+    made.expect("a class can be made");
+    pool::with_disks_of(CLASS)
+}
+
+/// Waits until all claims ask for this size, and reports it in place of the storage driver.
+pub(super) async fn grow_claims(namespace: &Namespace, size: &str) {
+    let claims = namespace.api::<PersistentVolumeClaim>();
+    for claim in claims.list(&ListParams::default()).await.expect("claims can be listed") {
+        let name = claim.name_any();
+        let asks = |claim: Option<&PersistentVolumeClaim>| {
+            claim.is_some_and(|claim| {
+                json!(claim.spec).pointer("/resources/requests/storage") == Some(&json!(size))
+            })
+        };
+        namespace.until(claims.clone(), &format!("{name} asks for more"), &name, asks).await;
+        let larger = Patch::Merge(json!({"status": {"capacity": {"storage": size}}}));
+        let done = claims.patch_status(&name, &PatchParams::default(), &larger).await;
+        done.expect("a disk can be said to be larger");
+    }
 }
 
 async fn uids(namespace: &Namespace) -> BTreeSet<Option<String>> {
