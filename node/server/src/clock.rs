@@ -31,11 +31,20 @@ pub fn wall() -> UnixMillis {
 /// sleeps: what leases and the deadlines of requests are measured by.
 pub fn running() -> Duration {
     static ORIGIN: OnceLock<Duration> = OnceLock::new();
-    let time = clock_gettime(SLEEPLESS);
-    // Neither is ever negative on a clock that begins with the machine.
-    let seconds = u64::try_from(time.tv_sec).unwrap_or_default();
-    let now = Duration::new(seconds, u32::try_from(time.tv_nsec).unwrap_or_default());
+    let now = read(SLEEPLESS);
     now.saturating_sub(*ORIGIN.get_or_init(|| now))
+}
+
+/// The time for which all threads of the process have used a CPU.
+pub fn cpu() -> Duration {
+    read(ClockId::ProcessCPUTime)
+}
+
+fn read(clock: ClockId) -> Duration {
+    let time = clock_gettime(clock);
+    // Neither is ever negative on a clock that begins with the machine or the process.
+    let seconds = u64::try_from(time.tv_sec).unwrap_or_default();
+    Duration::new(seconds, u32::try_from(time.tv_nsec).unwrap_or_default())
 }
 
 /// Whole milliseconds since a moment of [`running`].

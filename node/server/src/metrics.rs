@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use prometheus::process_collector::ProcessCollector;
+use prometheus::proto::{Counter, MetricFamily};
 use prometheus::{
     Encoder, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge,
     IntGaugeVec, Opts, Registry, TextEncoder,
@@ -228,8 +229,15 @@ impl Metrics {
     /// # Errors
     /// If a family cannot be written, which is a mistake in its collector.
     pub fn to_text(&self) -> prometheus::Result<Vec<u8>> {
-        let mut text = Vec::new();
-        TextEncoder::new().encode(&self.registry.gather(), &mut text)?;
+        let (mut families, mut text) = (self.registry.gather(), Vec::new());
+        // The crate counts whole seconds, which is too coarse to scale nodes by.
+        let cpu = families.iter_mut().filter(|family| family.name() == "process_cpu_seconds_total");
+        for metric in cpu.flat_map(MetricFamily::mut_metric) {
+            let mut seconds = Counter::default();
+            seconds.set_value(crate::clock::cpu().as_secs_f64());
+            metric.set_counter(seconds);
+        }
+        TextEncoder::new().encode(&families, &mut text)?;
         Ok(text)
     }
 }
@@ -280,6 +288,8 @@ mod tests {
             }
         }
         assert!(text.contains("process_resident_memory_bytes"));
+        let cpu = text.lines().find(|line| line.starts_with("process_cpu_seconds_total "));
+        assert!(cpu.is_some_and(|line| line.contains('.')), "CPU time has a fraction: {cpu:?}");
     }
 
     #[test]
