@@ -123,7 +123,8 @@ impl Context {
                 ("ChangeUndone", note)
             }
         };
-        self.publish(&object.subject(namespace), EventType::Warning, reason, &note).await;
+        publish(&self.recorder, &object.subject(namespace), EventType::Warning, reason, &note)
+            .await;
     }
 
     /// What admission webhooks change in this namespace, if they change anything.
@@ -197,22 +198,13 @@ impl Context {
     ) where
         K: Resource<DynamicType = ()>,
     {
-        self.publish(&object.object_ref(&()), type_, reason, note).await;
+        publish(&self.recorder, &object.object_ref(&()), type_, reason, note).await;
     }
 
-    async fn publish(&self, about: &ObjectReference, type_: EventType, reason: &str, note: &str) {
-        // The API server accepts at most a kilobyte.
-        let event = Event {
-            type_,
-            reason: reason.to_owned(),
-            note: Some(note.chars().take(1000).collect()),
-            action: "Reconcile".to_owned(),
-            secondary: None,
-        };
-        // The work goes on without the Event.
-        if let Err(error) = self.recorder.publish(&event, about).await {
-            tracing::warn!(error = %Error::from(error), reason, "cannot publish an event");
-        }
+    /// Reports a decision by an Event of its own. Others with the same reason are counted in the first, whose text stays.
+    pub(crate) async fn record_decision(&self, about: &ObjectReference, reason: &str, note: &str) {
+        let recorder = Recorder::new(self.client.clone(), MANAGER.into());
+        publish(&recorder, about, EventType::Normal, reason, note).await;
     }
 
     /// Reconciles an object, and counts how that ends and how long it takes.
@@ -246,6 +238,27 @@ impl Context {
             tracing::warn!(%kind, name, namespace, error = %Chain(error), "will try again");
         }
         Action::requeue(spread(pause))
+    }
+}
+
+async fn publish(
+    recorder: &Recorder,
+    about: &ObjectReference,
+    type_: EventType,
+    reason: &str,
+    note: &str,
+) {
+    // The API server accepts at most a kilobyte.
+    let event = Event {
+        type_,
+        reason: reason.to_owned(),
+        note: Some(note.chars().take(1000).collect()),
+        action: "Reconcile".to_owned(),
+        secondary: None,
+    };
+    // The work goes on without the Event.
+    if let Err(error) = recorder.publish(&event, about).await {
+        tracing::warn!(error = %Error::from(error), reason, "cannot publish an event");
     }
 }
 

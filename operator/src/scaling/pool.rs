@@ -1,9 +1,8 @@
 //! Writes into the status of a pool how many nodes it is to have, and how large their disks are to be. Its controller does the rest.
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use kube::Api;
 use kube::api::ListParams;
-use kube::runtime::events::EventType;
+use kube::{Api, Resource};
 
 use super::status::Activity;
 use super::{Scaler, disks, nodes};
@@ -51,7 +50,7 @@ impl Scaler {
         }
         self.report(pool, (&status.scaled, &status.conditions), (&scaled, activity)).await?;
         for (reason, note) in events {
-            self.context.record_event(pool, EventType::Normal, reason, &note).await;
+            self.context.record_decision(&pool.object_ref(&()), reason, &note).await;
         }
         Ok(())
     }

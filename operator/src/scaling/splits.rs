@@ -1,6 +1,6 @@
 //! Splits partitions ahead of need: where their trend reaches a limit at which the nodes would split them in haste.
 
-use kube::runtime::events::EventType;
+use kube::Resource;
 use stator_admin::api::{Command, Partition, Split};
 use stator_capacity::{HOT, HOT_PARTITIONS_A_NODE, Load};
 
@@ -38,7 +38,7 @@ impl Scaler {
             .command(Command::Split(Split { partition: partition.id, epoch: partition.epoch }))
             .await?;
         let note = format!("{} of {} is split: {reason}", partition.id, partition.table);
-        self.context.record_event(pool, EventType::Normal, "SplitAhead", &note).await;
+        self.context.record_decision(&pool.object_ref(&()), "SplitAhead", &note).await;
         Ok(())
     }
 }

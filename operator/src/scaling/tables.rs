@@ -5,9 +5,8 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
-use kube::ResourceExt;
-use kube::runtime::events::EventType;
 use kube::runtime::reflector::ObjectRef;
+use kube::{Resource, ResourceExt};
 use stator_admin::api::{self, Owner, ScaleUnits, Scaled, Units};
 use stator_admin_client::Client;
 use stator_model::Access;
@@ -87,18 +86,8 @@ impl Scaler {
                     index.unwrap_or_default(),
                     decision.reasons.join("; ")
                 );
-                match object {
-                    Some(object) => {
-                        self.context
-                            .record_event(object, EventType::Normal, "UnitsScaled", &note)
-                            .await
-                    }
-                    None => {
-                        self.context
-                            .record_event(pool, EventType::Normal, "UnitsScaled", &note)
-                            .await
-                    }
-                }
+                let about = object.map_or_else(|| pool.object_ref(&()), |it| it.object_ref(&()));
+                self.context.record_decision(&about, "UnitsScaled", &note).await;
             }
             let shown = throughput(scaled, decision.units, decision.recommended);
             match scaled.index {

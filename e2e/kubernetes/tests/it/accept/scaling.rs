@@ -96,7 +96,7 @@ async fn units_and_nodes_follow_prometheus_up_and_down_and_hold_while_it_lies_is
         let release = Hasty::with(&prometheus::url(namespace));
         let mut nodes = without_replicas(pool::with_disks_of("standard"));
         nodes["spec"]["autoScaling"] = json!({"maxReplicas": 6});
-        nodes["spec"]["resources"] = json!({"limits": {"cpu": "200m"}, "requests": {"cpu": "50m"}});
+        nodes["spec"]["resources"] = json!({"limits": {"cpu": "100m"}, "requests": {"cpu": "50m"}});
         let manifests = [nodes, scaled_table("orders", 20)];
         apply_all(namespace, &manifests).await;
         prometheus::start(namespace, Mode::Honest).await;
@@ -168,7 +168,9 @@ async fn without_prometheus_units_rise_a_growing_partition_is_split_ahead_and_di
         }
         namespace.until_status(POOL, "disks have grown", |it| it["storageSize"] == "3Gi").await;
         namespace.until_ready("NodePool", "default").await;
-        pool::has_one_event(namespace, "disks from 1Gi to 2048Mi").await;
+        for step in ["disks from 1Gi to 2048Mi", "disks from 2048Mi to 3Gi"] {
+            pool::has_one_event(namespace, step).await;
+        }
         for manifest in &manifests {
             namespace.assert_no_drift(manifest).await;
         }
@@ -189,6 +191,7 @@ async fn an_hpa_sets_the_nodes_of_a_pool_whose_manifest_names_no_number() {
             let hpa = json!({
                 "apiVersion": "autoscaling/v2",
                 "kind": "HorizontalPodAutoscaler",
+                "metadata": {"name": "nodes"},
                 "spec": {"scaleTargetRef": target, "minReplicas": nodes, "maxReplicas": nodes},
             });
             let all = namespace.api::<HorizontalPodAutoscaler>();
