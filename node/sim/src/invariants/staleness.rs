@@ -2,6 +2,7 @@
 //! between [`OLDEST`] before its call and its answer, in an order that explains everything else that clients
 //! saw: it might as well be a strongly consistent read that was called earlier. And no replica would answer one
 //! that lacks what a leader showed longer ago, whether it is asked or not. None would answer a consistent read that lacks anything.
+//! No leader vouches for a follower once another one leads.
 //!
 //! That holds whichever node answers, whatever clocks do and whichever was stopped or cut off meanwhile.
 //!
@@ -11,7 +12,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use stator_model::{LogIndex, NodeId, PartitionId};
-use stator_replica::{Published, ReadPoint, STALENESS};
+use stator_replica::{PeerMessage, Published, ReadPoint, STALENESS};
 
 use crate::history::{Get, History, Register, RegisterHistory};
 use crate::invariants::registers;
@@ -67,9 +68,28 @@ fn reads_hold(
 #[derive(Default)]
 pub struct Watch {
     shown: BTreeMap<PartitionId, Vec<(u64, LogIndex)>>,
+    /// The highest term in which each group has had a heartbeat.
+    terms: BTreeMap<u64, u64>,
 }
 
 impl Watch {
+    /// A node sends this, whether it arrives or not.
+    ///
+    /// # Errors
+    /// If it tells a follower that it is complete, although a newer leader may have committed more.
+    pub fn sent(&mut self, node: NodeId, message: &PeerMessage) -> Verdict {
+        message.heartbeats.iter().try_for_each(|beat| {
+            let newest = self.terms.entry(beat.group).or_default();
+            *newest = beat.term.max(*newest);
+            ensure(beat.echo.is_none() || beat.term == *newest, NAME, || {
+                format!(
+                    "{node} echoes a stamp of group {} in term {}, and {newest} has a leader",
+                    beat.group, beat.term
+                )
+            })
+        })
+    }
+
     /// Looks at the replicas of a node, whose clock shows `now` at this time.
     ///
     /// # Errors

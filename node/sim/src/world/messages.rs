@@ -24,6 +24,7 @@ impl World<'_> {
     pub(super) fn post(&mut self, from: usize, envelope: Envelope) -> Verdict {
         let Envelope { to, message } = envelope;
         self.agreement.said(id_of(from), &message)?;
+        self.staleness.sent(id_of(from), &message)?;
         let Some(place) = self.place_of(to) else {
             return Err(Violation::new("agreement", format!("{to} is spoken to, and unknown")));
         };
