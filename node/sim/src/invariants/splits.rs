@@ -1,10 +1,12 @@
 //! **Each key has one partition, and a child has the majority that its split had.** Of the partitions that share a tablet, none would answer for
-//! the first key of another. A replica whose log has a committed split opens the child before a snapshot replaces its tablet.
+//! the first key of another. A replica whose log has a committed split opens the child before a snapshot replaces its tablet. An index that lacks
+//! items of a parent waits for its planned child, too.
 //!
 //! Reference: docs/adr/0013.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use stator_catalog::Catalog;
 use stator_log::Record;
 use stator_model::{Location, LogIndex, PartitionId, Term};
 use stator_operation::read::Place;
@@ -18,8 +20,9 @@ const NAME: &str = "splits";
 /// Looks at the replicas of a node.
 ///
 /// # Errors
-/// If two would answer for one key.
+/// If two would answer for one key, or an index would never get the items of a child.
 pub fn hold(picture: &Published) -> Verdict {
+    children_fill(&picture.catalog)?;
     let all = || picture.replicas.values();
     for one in all() {
         for other in
@@ -28,6 +31,21 @@ pub fn hold(picture: &Published) -> Verdict {
             let first = Place::Item(Location::from_bytes(other.range().start));
             ensure(!one.vouches_for(&first), NAME, || {
                 format!("{} answers for the first key of {}", one.partition(), other.partition())
+            })?;
+        }
+    }
+    Ok(())
+}
+
+fn children_fill(catalog: &Catalog) -> Verdict {
+    for parent in catalog.partitions() {
+        let (Some(split), Some(table)) = (&parent.split, catalog.table(&parent.table)) else {
+            continue;
+        };
+        for filling in table.global_indexes.iter().filter_map(|index| index.filling.as_ref()) {
+            let waits_for = |partition| filling.left.contains(&partition);
+            ensure(!waits_for(parent.id) || waits_for(split.child), NAME, || {
+                format!("an index waits for {}, and not for its child {}", parent.id, split.child)
             })?;
         }
     }
