@@ -56,7 +56,7 @@ pub(super) fn recommend(
         let zones = spec.zones.as_ref().map_or(1, |zones| zones.len().max(1)) as u64;
         let nodes = whole(needed).div_ceil(zones).saturating_mul(zones);
         let nodes = bounds.clamp(i32::try_from(nodes).unwrap_or(i32::MAX));
-        Some(Recommendation { nodes, reason: format!("{name} for {needed:.1} nodes") })
+        Some(Recommendation { nodes, reason: format!("the use of {name} asks for {needed:.2}") })
     };
     let more = needed(settings.scale_out_after, |(lowest, _)| lowest);
     let fewer = needed(settings.nodes_scale_in_after, |(_, highest)| highest / AFTERWARDS);

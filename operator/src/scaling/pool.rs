@@ -24,10 +24,7 @@ impl Scaler {
                 && (it.nodes > now || self.is_at_rest(status, now).await)
             {
                 next = it.nodes.max(now - 1);
-                events.push((
-                    "NodesScaled",
-                    format!("nodes from {now} to {next}: there is {}", it.reason),
-                ));
+                events.push(("NodesScaled", format!("nodes from {now} to {next}: {}", it.reason)));
             }
             scaled.desired_replicas = bounds.is_auto().then_some(next);
             scaled.recommended_replicas =

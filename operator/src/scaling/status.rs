@@ -77,7 +77,8 @@ impl Scaler {
         let status = Status { scaled: wanted, conditions: Vec::from_iter(new.clone()) };
         self.context.write_status(object, MANAGER, &status).await?;
         if let (Activity::Held(hold), Some(new)) = (activity, new)
-            && *hold != Hold::Collecting
+            // The one passes, and the pool reports the other.
+            && !matches!(hold, Hold::Collecting | Hold::NoCluster)
             && old.is_none_or(|old| old.reason != new.reason)
         {
             self.context.record_event(object, EventType::Warning, &new.reason, &new.message).await;
