@@ -96,7 +96,9 @@ async fn units_and_nodes_follow_prometheus_up_and_down_and_hold_while_it_lies_is
         let release = Hasty::with(&prometheus::url(namespace));
         let mut nodes = without_replicas(pool::with_disks_of("standard"));
         nodes["spec"]["autoScaling"] = json!({"maxReplicas": 6});
-        nodes["spec"]["resources"] = json!({"limits": {"cpu": "100m"}, "requests": {"cpu": "50m"}});
+        // A node reserves half of a disk of 1Gi, which would keep nodes from leaving.
+        nodes["spec"]["storage"]["size"] = json!("10Gi");
+        nodes["spec"]["resources"] = json!({"limits": {"cpu": "120m"}, "requests": {"cpu": "50m"}});
         let manifests = [nodes, scaled_table("orders", 20)];
         apply_all(namespace, &manifests).await;
         prometheus::start(namespace, Mode::Honest).await;
@@ -131,7 +133,7 @@ async fn units_and_nodes_follow_prometheus_up_and_down_and_hold_while_it_lies_is
         for manifest in &manifests {
             namespace.assert_no_drift(manifest).await;
         }
-        pool::has_one_event(namespace, "nodes from 3 to 6: there is CPU for").await;
+        pool::has_one_event(namespace, "nodes from 3 to 6: the use of CPU asks for").await;
         println!("evidence: scaling units={} partitions={partitions} dashboard_queries={}", held.0, queries.len());
     })
     .await;
