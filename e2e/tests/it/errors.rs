@@ -3,7 +3,7 @@
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::error::{ProvideErrorMetadata, SdkError};
 use aws_sdk_dynamodb::primitives::Blob;
-use aws_sdk_dynamodb::types::{AttributeValue, Put, ReturnValue, TransactWriteItem};
+use aws_sdk_dynamodb::types::{AttributeValue, ReturnValue};
 use stator_e2e::client::{KeyAttribute, client, create_table, make_table};
 use stator_e2e::site::Site;
 
@@ -253,12 +253,10 @@ async fn what_is_not_implemented_is_refused_by_name() {
     let node = site.start().await;
     let client = client(&node);
     make_table(&client, "Later", PK, None).await;
-    let put = Put::builder().table_name("Later").item("pk", s("k")).build().expect("complete");
-    let transaction = client.transact_write_items();
-    let transaction = transaction.transact_items(TransactWriteItem::builder().put(put).build());
-    let error = transaction.send().await.expect_err("the transaction must not be forgotten");
-    assert!(error.message().expect("it says why").contains("TransactWriteItems"), "{error:?}");
-    let got = client.get_item().table_name("Later").key("pk", s("k")).send().await;
-    assert!(got.expect("it can be read").item.is_none(), "the refused item was stored");
+    let streaming = client.enable_kinesis_streaming_destination().table_name("Later");
+    let streaming = streaming.stream_arn("arn:aws:kinesis:us-east-1:000000000000:stream/changes");
+    let error = streaming.send().await.expect_err("the destination must not be forgotten");
+    let message = error.message().expect("it says why");
+    assert!(message.contains("EnableKinesisStreamingDestination"), "{error:?}");
     site.assert_quiet();
 }

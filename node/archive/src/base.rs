@@ -51,11 +51,15 @@ impl BaseWriter<'_> {
         self.part.bytes() >= self.archive.sizes.object
     }
 
-    /// Stores the part: it has all items from the end of the last one to this end, as they were at this timestamp.
+    /// Stores the part: it has all items from the end of the last one to this end, with all changes up to the first timestamp and none after the second.
     ///
     /// # Errors
     /// If the store fails. The part is kept: call this again with the same arguments, and add no items in between.
-    pub async fn put_part(&mut self, end: Option<Bytes>, at: Timestamp) -> Result<(), Error> {
+    pub async fn put_part(
+        &mut self,
+        end: Option<Bytes>,
+        (after, until): (Timestamp, Timestamp),
+    ) -> Result<(), Error> {
         let Some(start) = self.next.clone() else { return Ok(()) };
         let folder = names::parts(self.table, &self.unique);
         let name = names::part(&folder, self.list.extents().count());
@@ -64,7 +68,7 @@ impl BaseWriter<'_> {
             Some(refused) => refused,
             None => {
                 let sealing = self.archive.sealing(&name).await?;
-                let extent = Extent { range: KeyRange { start, end }, after: at, until: at };
+                let extent = Extent { range: KeyRange { start, end }, after, until };
                 let mut part =
                     std::mem::replace(&mut self.part, Draft::new(self.archive.sizes.frame));
                 part.end_section(extent.clone());

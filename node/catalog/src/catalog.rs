@@ -141,7 +141,7 @@ impl Catalog {
         self.names.values()
     }
 
-    /// The same, and the tables that hold the entries of global indexes, in no order.
+    /// The same, and the tables that clients cannot name, in no order.
     pub fn tables_and_indexes(&self) -> impl Iterator<Item = &Arc<TableDescription>> {
         self.tables.values()
     }
@@ -385,8 +385,7 @@ impl Catalog {
     fn put_table(&mut self, table: &Arc<TableDescription>) {
         self.remove_table(table.id);
         self.tables.insert_mut(table.id, Arc::clone(table));
-        // Those that hold the entries of indexes have no name that a client could say.
-        if table.index_of.is_none() {
+        if table.is_named() {
             self.names.insert_mut(table.name.as_str().into(), Arc::clone(table));
         }
     }

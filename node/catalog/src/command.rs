@@ -22,6 +22,8 @@ use crate::{
 pub enum Command {
     /// Make a table and its partitions.
     CreateTable(Box<NewTable>),
+    /// Make the table in which transactions are decided, with this secret, unless it is there.
+    CreateTransactionTable(HashSecret),
     /// Update a table while it serves.
     UpdateTable {
         /// Its name.

@@ -25,6 +25,7 @@ mod replicas;
 mod scaling;
 mod split;
 mod time_to_live;
+mod transactions;
 mod update;
 mod votes;
 
@@ -65,6 +66,7 @@ impl Catalog {
     pub fn decide(&self, command: &Command, now: UnixMillis) -> Result<Decision, Refusal> {
         match command {
             Command::CreateTable(new) => self.create_table(new, now),
+            Command::CreateTransactionTable(secret) => self.create_transaction_table(*secret, now),
             Command::UpdateTable { name, claim, update } => {
                 self.update_table((name, claim), update, now)
             }

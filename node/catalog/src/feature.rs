@@ -34,9 +34,11 @@ impl FeatureLevel {
     pub const THROUGHPUT: Self = Self(7);
     /// There are object stores and backups, and tables may be archived, restored and imported.
     pub const ARCHIVE: Self = Self(8);
+    /// There are transactions.
+    pub const TRANSACTIONS: Self = Self(9);
 
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
-    pub const NEXT: Self = Self(9);
+    pub const NEXT: Self = Self(10);
 
     /// The level with this number.
     pub const fn new(raw: u32) -> Self {
@@ -66,7 +68,7 @@ impl FeatureRange {
     /// What this build can read and write.
     pub const SUPPORTED: Self = Self {
         min: FeatureLevel::ONE_NODE,
-        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::ARCHIVE },
+        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::TRANSACTIONS },
     };
 
     /// From `min` to `max`; `None` if there is no level in it.

@@ -17,6 +17,7 @@ use stator_store::Engine;
 use crate::archive::ArchiveSettings;
 use crate::shared::Shared;
 use crate::splits::SplitCause;
+use crate::transactions::TransactionSettings;
 
 /// One node, as the functions of this crate see it.
 ///
@@ -136,6 +137,8 @@ pub struct Settings {
     pub many_records: usize,
     /// How tables are archived.
     pub archive: ArchiveSettings,
+    /// How long the steps of transactions take.
+    pub transactions: TransactionSettings,
     /// The shortest period of an incremental export.
     pub shortest_export: Duration,
 }
@@ -167,6 +170,8 @@ pub enum Question {
     Units,
     /// How far the archive of a table is.
     Archive,
+    /// To make the table of rows, or to finish the transactions of a partition.
+    Transactions,
 }
 
 /// There is no answer.
@@ -185,6 +190,10 @@ pub enum Noted {
     ReadAtFollower,
     /// An index has what was changed so long ago.
     IndexFed(Duration),
+    /// A write, or an action of a transaction, was refused because a transaction holds its item.
+    Conflict,
+    /// An attempt that was left undecided has been cancelled.
+    AttemptCancelled,
     /// An item had expired and was deleted.
     Expired,
     /// Changes from then or before go: they have had their time.

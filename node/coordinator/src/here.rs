@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use stator_model::{Access, ItemSize, LogIndex, PartitionId};
-use stator_operation::read::{Part, PartContent, Place};
+use stator_model::{Access, ItemSize, LogIndex, PartitionId, planted};
+use stator_operation::read::{Part, PartContent};
 use stator_operation::{CapacityUnits, ItemCommand};
 use stator_protocol::{ApiError, ErrorCode};
 use stator_replica::{
@@ -15,7 +15,8 @@ use tokio::sync::oneshot;
 
 use crate::environment::within;
 use crate::known::oldest;
-use crate::{Environment, Noted, loads, throughput};
+use crate::transactions::Waiting;
+use crate::{Environment, Noted, loads, throughput, transactions};
 
 /// The replica of a partition here.
 pub fn replica(here: &impl Environment, partition: PartitionId) -> Option<Arc<ReplicaHandle>> {
@@ -36,33 +37,66 @@ fn holder(
     })
 }
 
-/// Hands a command to the replica here.
+/// Hands a command to the replica here, and again as long as it waits for a transaction that holds its item.
 ///
 /// # Errors
-/// If it is throttled, there is no room for more data, or the item cannot be read.
+/// If it is throttled, there is no room for more data, the item cannot be read, or the transaction does not end in time.
 pub(crate) async fn submit(
     here: &impl Environment,
     partition: PartitionId,
-    command: Box<ItemCommand>,
+    mut command: Box<ItemCommand>,
     deadline: Duration,
 ) -> Result<Attempt, ApiError> {
     let Some(handle) = holder(here, partition, |it| it.contains(command.location())) else {
         return Ok(Attempt::NotLeader(command, None));
     };
+    let mut waiting = None;
+    loop {
+        return Ok(match ask_core(here, &handle, command, deadline).await? {
+            Some(Answer::Done(reply)) => Attempt::Done(reply),
+            Some(Answer::Held(intent, held)) => {
+                let waiting = waiting.get_or_insert_with(|| Waiting::begin(here, deadline));
+                waiting.wait(here, &held, &intent).await?;
+                command = held;
+                continue;
+            }
+            Some(Answer::NotDone(reason, Some(command))) => match reason {
+                NotDone::PrefetchTooOld => Attempt::ReadAgain(command),
+                NotDone::Stale => Attempt::TableChanged(command),
+                NotDone::Throttled => Attempt::Throttled(command),
+                NotDone::NotHere => Attempt::NotLeader(command, None),
+                NotDone::NotLeader(hint) => Attempt::NotLeader(command, hint),
+                NotDone::Busy => Attempt::WaitAndRetry(command),
+                NotDone::Unknown => Attempt::Unknown,
+            },
+            Some(Answer::NotDone(_, None)) | None => Attempt::Unknown,
+        });
+    }
+}
+
+/// Has the core evaluate a command, and pays for it; `None` if there is no answer in time.
+async fn ask_core(
+    here: &impl Environment,
+    handle: &ReplicaHandle,
+    command: Box<ItemCommand>,
+    deadline: Duration,
+) -> Result<Option<Answer>, ApiError> {
     let partition = handle.partition();
     if command.adds_data() && handle.is_serving() {
         here.has_room()?;
     }
-    // What the service does is free, and a follower only names the leader.
-    let ticket = match !command.is_by_service() && handle.is_serving() {
-        true => Some(throughput::admit(here, &handle, command.table(), Access::Write).await?),
+    // A follower only names the leader.
+    let ticket = match !command.is_free() && handle.is_serving() {
+        true => Some(throughput::admit(here, handle, command.table(), Access::Write).await?),
         false => None,
     };
     here.step().await;
-    let prefetched = prefetch(here.engine(), &handle, &command);
+    let prefetched = prefetch(here.engine(), handle, &command);
     let prefetched = readable(here, partition, prefetched)?;
     here.step().await;
     let location = command.location().clone();
+    let (is_prepare, is_row) =
+        (matches!(*command, ItemCommand::Prepare(_)), matches!(*command, ItemCommand::Row(_)));
     let found = prefetched.item.as_ref().map_or(ItemSize(0), |item| item.size());
     let (answer, answered) = oneshot::channel();
     let request = WriteRequest {
@@ -73,39 +107,34 @@ pub(crate) async fn submit(
         responder: Box::new(move |outcome| drop(answer.send(outcome))),
     };
     if !here.send(Event::Write(request)) {
-        return Ok(Attempt::Unknown);
+        return Ok(None);
     }
     let answer = before(here, deadline, answered).await;
+    // A condition that fails costs what it takes to write the item that it found.
+    let refused = CapacityUnits::of_write(found, found);
     if let Some(ticket) = ticket {
-        let units = units_of(answer.as_ref(), found);
-        loads::count_write(&handle, &location, units);
+        let units = units_of(answer.as_ref(), if is_prepare { refused.twice() } else { refused });
+        loads::count_write(handle, &location, units);
         ticket.pay(units);
+    } else if is_row {
+        // It is free, and heats its partition all the same.
+        loads::count_write(handle, &location, refused);
     }
-    Ok(match answer {
-        Some(Answer::Done(reply)) => Attempt::Done(reply),
-        Some(Answer::NotDone(reason, Some(command))) => match reason {
-            NotDone::PrefetchTooOld => Attempt::ReadAgain(command),
-            NotDone::Stale => Attempt::TableChanged(command),
-            NotDone::Throttled => Attempt::Throttled(command),
-            NotDone::NotHere => Attempt::NotLeader(command, None),
-            NotDone::NotLeader(hint) => Attempt::NotLeader(command, hint),
-            NotDone::Busy => Attempt::WaitAndRetry(command),
-            NotDone::Unknown => Attempt::Unknown,
-        },
-        Some(Answer::NotDone(_, None)) | None => Attempt::Unknown,
-    })
+    Ok(answer)
 }
 
-/// The units of a write that found an item of this size. A condition that fails costs what it takes to write that item.
-fn units_of(answer: Option<&Answer>, found: ItemSize) -> CapacityUnits {
+/// The units of a write, which takes `refused` if its condition fails.
+fn units_of(answer: Option<&Answer>, refused: CapacityUnits) -> CapacityUnits {
     match answer {
         Some(Answer::Done(Ok(written))) => written.consumed().of_table(),
         Some(Answer::Done(Err(error)))
             if error.code() == ErrorCode::ConditionalCheckFailedException =>
         {
-            CapacityUnits::of_write(found, found)
+            refused
         }
-        Some(Answer::Done(Err(_)) | Answer::NotDone(..)) | None => CapacityUnits::default(),
+        Some(Answer::Done(Err(_)) | Answer::NotDone(..) | Answer::Held(..)) | None => {
+            CapacityUnits::default()
+        }
     }
 }
 
@@ -125,15 +154,24 @@ pub(crate) async fn look_up(
     if !may_read(here, &handle, part.consistent, deadline).await {
         return Ok(None);
     }
-    let ticket = match part.place {
-        Place::Item(_) | Place::Range(_) => {
-            Some(throughput::admit(here, &handle, part.table, Access::Read).await?)
-        }
-        Place::Shards(_) | Place::Changes(_) => None,
+    // IMPORTANT: before the store is read.
+    if handle.may_have_intents()
+        && !planted!(IntentsReadLate)
+        && !transactions::make_way(here, &handle, part, deadline).await?
+    {
+        return Ok(None);
+    }
+    let ticket = match part.is_charged() {
+        true => Some(throughput::admit(here, &handle, part.table, Access::Read).await?),
+        false => None,
     };
     here.step().await;
     let found = readable(here, partition, read(here.engine(), &handle, &part.place))?;
     here.step().await;
+    if planted!(IntentsReadLate) && handle.may_have_intents() {
+        transactions::make_way(here, &handle, part, deadline).await?;
+        return readable(here, partition, read(here.engine(), &handle, &part.place)).map(Some);
+    }
     // IMPORTANT: after it was read.
     if !handle.vouches_for(&part.place) {
         return Ok(None);

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
+use stator_operation::transaction::Try;
 use stator_operation::{
-    ItemCommand, ItemRequest, ItemWork, Operation, ReadCommand, Reply, Request, StreamRequest,
-    Written,
+    ItemCommand, ItemRequest, ItemWork, Operation, Reply, Request, StreamRequest, Written,
 };
 use stator_protocol::{ApiError, ErrorCode};
-use stator_route::{ReadRoute, ReadStep, WriteRoute, WriteStep};
+use stator_route::{ReadRoute, ReadStep, Reading, WriteRoute, WriteStep};
 
 use crate::unfinished::expected;
-use crate::{DEADLINE, Environment, Known, elsewhere, look_up, submit, tables};
+use crate::{DEADLINE, Environment, Known, elsewhere, look_up, submit, tables, transactions};
 
 /// How long a request waits whose partition has no leader, at first: another leader takes over within milliseconds if the last
 /// one hands over. Twice as long each time, for else it takes a second.
@@ -24,6 +24,15 @@ pub struct Sent<'a> {
     pub operation: Operation,
     /// Its body, which is known to parse.
     pub body: &'a [u8],
+    /// For a transaction, which try of its call it is.
+    pub tried: Option<Try>,
+}
+
+impl<'a> Sent<'a> {
+    /// A request whose client does not number its tries.
+    pub const fn new(operation: Operation, body: &'a [u8]) -> Self {
+        Self { operation, body, tried: None }
+    }
 }
 
 /// Answers a request about items.
@@ -48,10 +57,15 @@ pub async fn check(
     request: ItemRequest,
     sent: Sent<'_>,
 ) -> Result<ItemWork, ApiError> {
-    match here.view(|picture| request.validate(&picture.catalog, here.service())) {
+    let mut checked = match here.view(|picture| request.validate(&picture.catalog, here.service()))
+    {
         Err(error) if may_be_behind(here, &error) => Box::pin(check_again(here, sent, error)).await,
         checked => checked,
+    };
+    if let Ok(ItemWork::TransactWrite(transaction)) = &mut checked {
+        transaction.tried = sent.tried;
     }
+    checked
 }
 
 /// Does what a request asks for that was checked.
@@ -68,6 +82,12 @@ pub async fn carry_out(here: &impl Environment, work: ItemWork) -> Result<Reply,
             batch.reply(results)
         }
         ItemWork::Read(command) => read(here, command).await,
+        ItemWork::TransactWrite(transaction) => {
+            Box::pin(transactions::write(here, &transaction)).await.map(Reply::TransactWriteItems)
+        }
+        ItemWork::TransactGet(transaction) => {
+            Box::pin(transactions::get(here, &transaction)).await.map(Reply::TransactGetItems)
+        }
     }
 }
 
@@ -164,7 +184,10 @@ pub async fn write(
 }
 
 /// Reads part after part, each where it lies.
-async fn read(here: &impl Environment, command: ReadCommand) -> Result<Reply, ApiError> {
+pub(crate) async fn read<R: Reading>(
+    here: &impl Environment,
+    command: R,
+) -> Result<R::Output, ApiError> {
     let deadline = here.now() + DEADLINE;
     let mut route = ReadRoute::new(command, deadline);
     let mut room = here.shared().unfinished.room();

@@ -5,7 +5,7 @@
 //!   an operator's order ─► operators ───┤
 //!                              │
 //!                              └─► elsewhere: another node ─► serve, there
-//!   by itself ─► indexes, expiry, upkeep, splits, archive ─► the same ways
+//!   by itself ─► indexes, expiry, upkeep, splits, transactions, archive ─► the same ways
 //! ```
 //!
 //! Everything here runs in an [`Environment`]: a server with threads, clocks and sockets, or the simulator, which runs the same functions
@@ -34,6 +34,7 @@ mod shared;
 pub mod splits;
 pub mod tables;
 pub mod throughput;
+pub mod transactions;
 pub mod transfer;
 mod unfinished;
 pub mod upkeep;

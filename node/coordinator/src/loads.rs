@@ -30,7 +30,7 @@ pub(crate) fn count_write(handle: &ReplicaHandle, location: &Location, units: Ca
 /// Counts a read.
 pub(crate) fn count_read(handle: &ReplicaHandle, place: &Place, units: CapacityUnits) {
     handle.meter().count(Access::Read, units.halves(), || match place {
-        Place::Item(location) => Some(sample(location)),
+        Place::Item(location) | Place::Versioned(location, _) => Some(sample(location)),
         Place::Range(walk) => walk.collection().map(|collection| collection.start),
         Place::Shards(_) | Place::Changes(_) => None,
     });

@@ -7,6 +7,7 @@ use stator_model::{NodeId, PartitionId};
 
 use crate::archive::Archives;
 use crate::throughput::Accounts;
+use crate::transactions::Transactions;
 use crate::unfinished::Unfinished;
 
 /// Leaders that are remembered, at most. Without them a request takes a detour.
@@ -22,6 +23,8 @@ pub struct Shared {
     pub accounts: Accounts,
     /// Object stores, and what goes into them.
     pub archives: Archives,
+    /// What is left to do of transactions.
+    pub transactions: Transactions,
 }
 
 impl Shared {

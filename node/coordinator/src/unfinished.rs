@@ -77,7 +77,7 @@ impl Room<'_> {
 
 /// How much more an answer may hold after this step, before it is known how much it is. Single items are counted
 /// once they are there: small reads do not wait for others.
-pub(crate) const fn expected(step: &ReadStep) -> usize {
+pub(crate) const fn expected<T>(step: &ReadStep<T>) -> usize {
     match step {
         ReadStep::Forward {
             part: Part { place: Place::Range(_) | Place::Changes(_), .. }, ..

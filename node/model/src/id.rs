@@ -95,6 +95,9 @@ impl PartitionId {
 pub struct TableId(uuid::Uuid);
 
 impl TableId {
+    /// The table in which transactions are decided. No random id is this one, and clients cannot name it.
+    pub const TRANSACTIONS: Self = Self(uuid::Uuid::from_u128(1));
+
     /// The id with these 128 bits.
     pub const fn from_bytes(bytes: [u8; 16]) -> Self {
         Self(uuid::Uuid::from_bytes(bytes))

@@ -50,6 +50,7 @@ pub mod table;
 pub mod throughput;
 mod time;
 pub mod time_to_live;
+pub mod transaction;
 pub mod transfer;
 pub mod update;
 pub mod value;
@@ -87,6 +88,7 @@ pub use table::{
 pub use throughput::{Access, Exceeded, ThroughputMode};
 pub use time::{Civil, Timestamp, UnixMillis};
 pub use time_to_live::{Expiry, TimeToLive};
+pub use transaction::{AttemptId, Commit, Intent, IntentKind, RowKey};
 pub use update::{
     BillingUpdate, CapUpdate, IndexUpdate, OnDemandUpdate, StreamUpdate, TableUpdate, TagUpdate,
     TimeToLiveUpdate, WarmUpdate,

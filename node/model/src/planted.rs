@@ -99,7 +99,7 @@ defects! {
     /// A command is evaluated against the store, whatever is under way.
     UnderWayIgnored,
     /// What was evaluated ahead counts, whatever was written since.
-    PreparedTooEarly,
+    PreviewedTooEarly,
     /// A condition is refused by a replica that follows, by what it holds.
     ConditionReadAtFollower,
     /// An update of an item that is not there finds its key, and so an item.
@@ -204,6 +204,48 @@ defects! {
     NeededLogDeleted,
     /// A table that is restored takes a put of the restore that comes after its end.
     LateLoadTaken,
+
+    // Transactions.
+    /// Writes do not wait for the intents of their items.
+    WritesPassIntents,
+    /// Reads do not ask what became of the intents of their items.
+    ReadsPassIntents,
+    /// A new leader evaluates without the intents that its partition has.
+    LeadsWithoutIntents,
+    /// A reader looks for intents after it has read the item.
+    IntentsReadLate,
+    /// A condition check does not hold its item.
+    ChecksHoldNothing,
+    /// A prepare that got no answer counts as done.
+    UnansweredIsPrepared,
+    /// An old intent whose row is absent is dropped, and its attempt is not cancelled first.
+    AbsentMeansCancelled,
+    /// An attempt that has committed is cancelled.
+    CancelOverwritesCommit,
+    /// A row is deleted before all intents of its attempt are finished.
+    RowDeletedEarly,
+    /// A reader that finds no row goes on without a new proof of leadership.
+    RowGoneUnderReader,
+    /// An attempt commits so late that the row which cancelled it is gone.
+    LateCommitTaken,
+    /// An attempt commits although another one with its token has.
+    TokenNotDecided,
+    /// A retry that is refused leaves no note for the try before it.
+    RefusalNotNoted,
+    /// TransactGetItems does not compare the versions of its two looks.
+    NoSecondLook,
+    /// The second look of TransactGetItems passes over intents.
+    SecondLookPassesIntents,
+    /// A missing item has always the same version.
+    MissingWithoutVersion,
+    /// Each item of a transaction is stamped with the timestamp of its own prepare.
+    StampedByPrepare,
+    /// A finish leaves no change record.
+    FinishNotRecorded,
+    /// The archive takes a partition for closed while an intent is open.
+    ClosedDespiteIntents,
+    /// An archived partition is split while its child would inherit intents.
+    SplitDespiteIntents,
 
     // Throughput.
     /// A bank keeps half of the units that it grants, and grants them again.

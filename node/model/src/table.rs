@@ -299,6 +299,11 @@ impl Billing {
 }
 
 impl TableDescription {
+    /// Whether clients can name it: it holds neither the entries of an index nor the rows of transactions.
+    pub fn is_named(&self) -> bool {
+        self.index_of.is_none() && self.id != TableId::TRANSACTIONS
+    }
+
     /// How the table or this global index is paid for, and when its units were changed; `None` if there is no such index.
     pub fn billing_of(&self, index: Option<&str>) -> Option<(Billing, UnitChanges)> {
         let Some(name) = index else { return Some((self.billing, self.history.units)) };

@@ -12,8 +12,8 @@ use serde::de::{MapAccess, SeqAccess};
 use stator_model::binary::BinaryItem;
 use stator_model::{AttributeMap, Item, ItemSize, ItemView as _, TableDescription};
 use stator_protocol::{
-    ApiError, Attributes, Entries, Entry, JsonKind, JsonWriter, Scope, Shape, ValueError, parse,
-    read_members, shown,
+    ApiError, Attributes, Entries, Entry, ErrorCode, JsonKind, JsonWriter, Scope, Shape,
+    ValueError, parse, read_members, shown,
 };
 
 use crate::capacity::{Charge, Consumed};
@@ -354,7 +354,7 @@ impl BatchWriteItem {
 
     /// The answer, from what became of each command, in their order.
     ///
-    /// A write that failed in a way that may be tried again is unprocessed; it may have been carried
+    /// A write that failed in a way that may be tried again is unprocessed, as is one whose item a transaction holds; it may have been carried
     /// out all the same, and is the same when it is carried out twice.
     ///
     /// # Errors
@@ -375,6 +375,9 @@ impl BatchWriteItem {
                 Err(error) if error.is_retryable() => {
                     unprocessed.push((of_table, command));
                     first_error.get_or_insert(error);
+                }
+                Err(error) if error.code() == ErrorCode::TransactionConflictException => {
+                    unprocessed.push((of_table, command));
                 }
                 Err(error) => return Err(error),
             }

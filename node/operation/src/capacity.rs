@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::AddAssign;
 use std::sync::Arc;
 
-use stator_model::{ItemSize, TableDescription};
+use stator_model::{Access, ItemSize, TableDescription};
 use stator_protocol::{ApiError, JsonWriter};
 
 use crate::{ReturnConsumedCapacity, TableReference};
@@ -26,6 +26,12 @@ impl CapacityUnits {
     /// begun of the larger ("Capacity unit consumption for write operations", developer guide).
     pub fn of_write(before: ItemSize, after: ItemSize) -> Self {
         Self { halves: 2 * before.max(after).write_units() }
+    }
+
+    /// What a transaction takes for this.
+    #[must_use]
+    pub const fn twice(self) -> Self {
+        Self { halves: self.halves.saturating_mul(2) }
     }
 
     /// So many half units.
@@ -79,6 +85,11 @@ impl Consumed {
     /// What was taken of the table, of each local index, and of each global one.
     pub(crate) const fn parts(&self) -> (CapacityUnits, &Arms, &Arms) {
         (self.table, &self.local, &self.global)
+    }
+
+    /// The write is one of a transaction: the table takes twice as much, and indexes the same.
+    pub(crate) const fn double_table(&mut self) {
+        self.table = self.table.twice();
     }
 
     /// Adds what was taken of local indexes.
@@ -164,12 +175,28 @@ impl Charge {
 
     /// Writes the figures of one table. INDEXES lists the table and the indexes that were touched.
     pub(crate) fn write(&self, consumed: &Consumed, writer: &mut JsonWriter) {
-        let arm = |writer: &mut JsonWriter, units: CapacityUnits| {
-            writer.object(|arm| arm.member("CapacityUnits").double(units.as_double()));
+        self.write_as(&["CapacityUnits"], consumed, writer);
+    }
+
+    /// The same for a transaction, which says each figure once more as units to read or to write.
+    pub(crate) fn write_of_transaction(
+        &self,
+        access: Access,
+        consumed: &Consumed,
+        writer: &mut JsonWriter,
+    ) {
+        let kind = access.pick("ReadCapacityUnits", "WriteCapacityUnits");
+        self.write_as(&["CapacityUnits", kind], consumed, writer);
+    }
+
+    fn write_as(&self, names: &[&str], consumed: &Consumed, writer: &mut JsonWriter) {
+        let figure = |writer: &mut JsonWriter, units: CapacityUnits| {
+            names.iter().for_each(|name| writer.member(name).double(units.as_double()));
         };
+        let arm = |writer: &mut JsonWriter, units| writer.object(|arm| figure(arm, units));
         writer.object(|figures| {
             figures.member("TableName").text(&self.table);
-            figures.member("CapacityUnits").double(consumed.total().as_double());
+            figure(figures, consumed.total());
             if self.wanted == ReturnConsumedCapacity::Indexes {
                 arm(figures.member("Table"), consumed.table);
                 for (kind, arms) in [

@@ -4,8 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use stator_model::{
-    DescriptionVersion, ItemView, Location, SharedItem, TableDescription, TableId, UnixMillis,
-    planted,
+    DescriptionVersion, Intent, ItemView, Location, SharedItem, TableDescription, TableId,
+    Timestamp, UnixMillis, planted,
 };
 use stator_protocol::ApiError;
 
@@ -15,6 +15,7 @@ use crate::expire_item::{ExpireItem, ExpiryWrites};
 use crate::local_index::{LocalIndexes, LocalWrites};
 use crate::put_item::PutItem;
 use crate::recording::Recording;
+use crate::transaction::{Finish, Prepare, RowCommand};
 use crate::update_item::UpdateItem;
 use crate::{Written, global_index};
 
@@ -29,6 +30,14 @@ pub enum ItemCommand {
     Delete(DeleteItem),
     /// What no client asks for: the item may have expired.
     Expire(ExpireItem),
+    /// A condition check of a transaction: a DeleteItem that deletes nothing.
+    Check(DeleteItem),
+    /// An action of a transaction is evaluated, and its item is held.
+    Prepare(Prepare),
+    /// An item is released, and written if the transaction has committed.
+    Finish(Finish),
+    /// A change of the row in which a transaction is decided.
+    Row(Box<RowCommand>),
 }
 
 /// What a command comes to. Evaluating changes nothing.
@@ -42,7 +51,7 @@ pub struct Evaluation {
     pub expiry: ExpiryWrites,
     /// The answer, owed once the write is applied, or the refusal that depends on the item.
     pub reply: Result<Written, ApiError>,
-    /// About how many bytes were looked at to find that out, but for what was [prepared](Prepared).
+    /// About how many bytes were looked at to find that out, but for what was [previewed](Preview).
     pub looked_at: usize,
 }
 
@@ -63,7 +72,7 @@ impl Evaluation {
 /// That is nearly all, and can take long: a condition may look at large values in many ways. One thread evaluates the commands of all
 /// partitions, and others have time for it.
 #[derive(Clone)]
-pub struct Prepared {
+pub struct Preview {
     /// The item that it was evaluated against.
     item: Option<SharedItem>,
     evaluation: Evaluation,
@@ -75,11 +84,15 @@ pub struct Current {
     /// The item.
     pub item: Option<SharedItem>,
     /// What was evaluated ahead. It counts if the item is still the same.
-    pub prepared: Option<Box<Prepared>>,
+    pub preview: Option<Box<Preview>>,
     /// Bytes of the item's collection; of no interest in a table without local indexes.
     pub collection_bytes: u64,
     /// Global indexes that are so far behind that no more may be fed to them.
     pub late_indexes: Vec<TableId>,
+    /// For a finish, what its attempt holds of the item.
+    pub intent: Option<Arc<Intent>>,
+    /// The timestamp that its write gets.
+    pub timestamp: Timestamp,
     /// The time.
     pub now: UnixMillis,
 }
@@ -113,23 +126,48 @@ impl ItemWrite {
     }
 }
 
-impl Prepared {
+impl Preview {
     /// Whether it was evaluated against this, and not against something that only looks the same.
     fn is_about(&self, item: Option<&SharedItem>) -> bool {
         let place = |item: &SharedItem| Arc::as_ptr(item).cast::<()>();
-        self.item.as_ref().map(place) == item.map(place) || planted!(PreparedTooEarly)
+        self.item.as_ref().map(place) == item.map(place) || planted!(PreviewedTooEarly)
     }
 }
 
+/// What every command has.
+struct Target<'a> {
+    table: &'a Arc<TableDescription>,
+    location: &'a Location,
+    charge: &'a Charge,
+    local_indexes: Option<&'a LocalIndexes>,
+}
+
 impl ItemCommand {
+    #[inline]
+    fn target(&self) -> Target<'_> {
+        let (table, location, charge, local_indexes) = match self.action() {
+            Self::Put(it) => (&it.table, &it.location, &it.charge, it.local_indexes.as_ref()),
+            Self::Update(it) => (&it.table, &it.location, &it.charge, it.local_indexes.as_ref()),
+            Self::Delete(it) | Self::Check(it) => {
+                (&it.table, &it.location, &it.charge, it.local_indexes.as_ref())
+            }
+            Self::Expire(it) => (&it.table, &it.location, &it.charge, it.local_indexes.as_ref()),
+            Self::Finish(it) => (&it.table, &it.location, &it.charge, it.local_indexes.as_ref()),
+            Self::Row(it) => (&it.table, &it.location, &it.charge, None),
+            Self::Prepare(_) => unreachable!("the action of a prepare is no prepare"),
+        };
+        Target { table, location, charge, local_indexes }
+    }
+
+    /// What is prepared, if this is a prepare; else the command itself.
+    #[inline]
+    pub(crate) fn action(&self) -> &Self {
+        if let Self::Prepare(prepare) = self { prepare.action() } else { self }
+    }
+
     /// The table, as the command was validated for it.
     pub fn description(&self) -> &Arc<TableDescription> {
-        match self {
-            Self::Put(put) => &put.table,
-            Self::Update(update) => &update.table,
-            Self::Delete(delete) => &delete.table,
-            Self::Expire(expire) => &expire.table,
-        }
+        self.target().table
     }
 
     /// The life of the table that the command was validated for.
@@ -151,28 +189,26 @@ impl ItemCommand {
             Self::Put(put) => put.validated_again(table).map(Self::Put),
             Self::Update(update) => update.validated_again(table).map(Self::Update),
             Self::Delete(delete) => delete.validated_again(table).map(Self::Delete),
+            Self::Check(check) => check.validated_again(table).map(Self::Check),
             Self::Expire(ExpireItem { location, entry, .. }) => {
                 Ok(Self::Expire(ExpireItem::new(table, location, entry)))
             }
+            Self::Prepare(prepare) => prepare.validated_again(table).map(Self::Prepare),
+            Self::Finish(Finish { location, attempt, commit, .. }) => {
+                Ok(Self::Finish(Finish::new(table, location, attempt, commit)))
+            }
+            Self::Row(row) => Ok(Self::Row(Box::new(RowCommand::new(table, row.key, row.change)))),
         }
     }
 
     /// Where the item lies.
     pub fn location(&self) -> &Location {
-        match self {
-            Self::Put(put) => &put.location,
-            Self::Update(update) => &update.location,
-            Self::Delete(delete) => &delete.location,
-            Self::Expire(expire) => &expire.location,
-        }
+        self.target().location
     }
 
-    /// Whether it may leave more data than it finds.
+    /// Whether it is refused if the disk is nearly full. What ends a transaction never is.
     pub fn adds_data(&self) -> bool {
-        match self {
-            Self::Put(_) | Self::Update(_) => true,
-            Self::Delete(_) | Self::Expire(_) => false,
-        }
+        matches!(self.action(), Self::Put(_) | Self::Update(_))
     }
 
     /// What the locations of the item's collection begin with, if evaluating asks for the collection's size:
@@ -182,29 +218,30 @@ impl ItemCommand {
     }
 
     pub(crate) fn local_indexes(&self) -> Option<&LocalIndexes> {
-        match self {
-            Self::Put(put) => put.local_indexes.as_ref(),
-            Self::Update(update) => update.local_indexes.as_ref(),
-            Self::Delete(delete) => delete.local_indexes.as_ref(),
-            Self::Expire(expire) => expire.local_indexes.as_ref(),
-        }
+        self.target().local_indexes
     }
 
     pub(crate) fn charge(&self) -> &Charge {
-        match self {
-            Self::Put(put) => &put.charge,
-            Self::Update(update) => &update.charge,
-            Self::Delete(delete) => &delete.charge,
-            Self::Expire(expire) => &expire.charge,
-        }
+        self.target().charge
     }
 
     /// Whether no client has asked for it.
     pub fn is_by_service(&self) -> bool {
-        match self {
-            Self::Put(put) => put.is_loaded,
-            Self::Update(_) | Self::Delete(_) => false,
-            Self::Expire(_) => true,
+        matches!(self, Self::Put(PutItem { is_loaded: true, .. }) | Self::Expire(_))
+    }
+
+    /// Whether it takes no units: no client has asked for it, or its transaction has paid with its prepares.
+    pub fn is_free(&self) -> bool {
+        self.is_by_service() || matches!(self, Self::Finish(_) | Self::Row(_))
+    }
+
+    /// Whether it has to wait until this intent of its item is finished.
+    pub fn waits_for(&self, intent: &Intent) -> bool {
+        match (self, self.action()) {
+            (Self::Finish(_), _) => false,
+            (Self::Prepare(_), Self::Check(_)) => intent.writes(),
+            (Self::Prepare(_), _) => true,
+            (_, _) => !planted!(WritesPassIntents),
         }
     }
 
@@ -213,59 +250,64 @@ impl ItemCommand {
         Recording::of(self.description(), self.is_by_service())
     }
 
-    /// Evaluates ahead what depends on this item alone. What the service itself asks for depends on the time, and is little.
-    pub fn prepare(&self, item: Option<SharedItem>) -> Option<Box<Prepared>> {
-        if self.is_by_service() {
+    /// Evaluates ahead what depends on this item alone. What is free depends on more, and is little.
+    pub fn preview(&self, item: Option<SharedItem>) -> Option<Box<Preview>> {
+        if self.is_free() {
             return None;
         }
-        let evaluation = self.evaluate_item(item.clone(), UnixMillis::default());
+        let evaluation = self.evaluate_item(item.clone(), &Current::default());
         let evaluation = Evaluation { looked_at: 0, ..evaluation };
-        Some(Box::new(Prepared { item, evaluation }))
+        Some(Box::new(Preview { item, evaluation }))
     }
 
     /// What becomes of the item.
-    fn evaluate_item(&self, item: Option<SharedItem>, now: UnixMillis) -> Evaluation {
+    fn evaluate_item(&self, item: Option<SharedItem>, current: &Current) -> Evaluation {
         match self {
             Self::Put(put) => put.precondition.guard(item, |item| put.evaluate(item)),
             Self::Update(update) => {
                 update.precondition.guard(update.found(item), |item| update.evaluate(item))
             }
             Self::Delete(delete) => delete.precondition.guard(item, |item| delete.evaluate(item)),
-            Self::Expire(expire) => expire.evaluate(item, now),
+            Self::Check(check) => check
+                .precondition
+                .guard(item, |item| Evaluation { write: None, ..check.evaluate(item) }),
+            Self::Expire(expire) => expire.evaluate(item, current.now),
+            Self::Prepare(prepare) => prepare.action().evaluate_item(item, current),
+            Self::Finish(finish) => finish.evaluate(current.intent.as_deref()),
+            Self::Row(row) => row.evaluate(item.as_ref(), current.timestamp),
         }
     }
 
-    /// What the command comes to if it finds this.
-    pub fn evaluate(&self, current: Current) -> Evaluation {
-        let Current { item, prepared, collection_bytes, late_indexes, now } = current;
-        let (indexes, attribute) = (self.local_indexes(), self.description().expiry_attribute());
+    /// What the command comes to if it finds this. For a prepare it is what its action would: see [`Prepare::intent`].
+    pub fn evaluate(&self, mut current: Current) -> Evaluation {
+        let Target { table, location, charge, local_indexes } = self.target();
+        let (item, attribute) = (current.item.take(), table.expiry_attribute());
         // What global indexes take is only reported: a command that does not ask does not pay for the sum.
-        let is_summed = !self.description().global_indexes.is_empty() && self.charge().is_wanted();
-        let is_needed =
-            indexes.is_some() || attribute.is_some() || is_summed || !late_indexes.is_empty();
+        let is_summed = !table.global_indexes.is_empty() && charge.is_wanted();
+        let is_late = !current.late_indexes.is_empty();
+        let is_needed = local_indexes.is_some() || attribute.is_some() || is_summed || is_late;
         let before = item.clone().filter(|_| is_needed);
-        let prepared = prepared.filter(|it| it.is_about(item.as_ref()));
-        let mut evaluation = match prepared {
-            Some(prepared) => prepared.evaluation,
-            None => self.evaluate_item(item, now),
+        let mut evaluation = match current.preview.take().filter(|it| it.is_about(item.as_ref())) {
+            Some(preview) => preview.evaluation,
+            None => self.evaluate_item(item, &current),
         };
-        if let Some(indexes) = indexes {
-            let found = (before.as_ref(), collection_bytes);
-            evaluation = indexes.complete(self.location(), found, evaluation);
+        // IMPORTANT: nothing refuses a finish. Its prepare was held to these limits.
+        let may_refuse = !matches!(self, Self::Finish(_));
+        if let Some(indexes) = local_indexes {
+            let found = (before.as_ref(), current.collection_bytes);
+            evaluation = indexes.complete(location, found, evaluation, may_refuse);
         }
         if let Some(write) = &evaluation.write {
             let before = before.as_ref().map(|item| item.as_ref() as &dyn ItemView);
-            let table = self.description();
-            let late = global_index::first_of(&late_indexes, table, before, write.after());
-            if let Some(index) = late {
+            let late = global_index::first_of(&current.late_indexes, table, before, write.after());
+            if let Some(index) = late.filter(|_| may_refuse) {
                 return Evaluation::refused(global_index::held_up(table, index));
             }
             if let Some(attribute) = attribute {
                 evaluation.expiry = ExpiryWrites::of(attribute, before, write.after());
             }
             if let (true, Ok(written)) = (is_summed, &mut evaluation.reply) {
-                let arms = global_index::arms(self.description(), before, write.after());
-                written.consumed.add_global(arms);
+                written.consumed.add_global(global_index::arms(table, before, write.after()));
             }
         }
         evaluation

@@ -9,6 +9,9 @@ use stator_protocol::{ApiError, ValueError};
 
 use crate::options::Choice;
 
+/// What the texts of rules across parameters begin with.
+pub(crate) const INVALID: &str = "One or more parameter values were invalid: ";
+
 /// The most violations in one answer.
 const MOST: usize = 10;
 
@@ -190,7 +193,7 @@ impl Violations {
 
 /// A rule across parameters that a request breaks.
 pub(crate) fn invalid(text: impl Display) -> ApiError {
-    ApiError::validation(format!("One or more parameter values were invalid: {text}"))
+    ApiError::validation(format!("{INVALID}{text}"))
 }
 
 /// A rule of the enveloped family, in an operation that envelopes: since summer 2026 the service puts

@@ -86,6 +86,14 @@ impl PlaceholderMembers {
         Ok(projection)
     }
 
+    /// Bytes of all names and values.
+    pub(crate) fn bytes(&self) -> usize {
+        let names = self.names.iter().flat_map(|Entries(names)| names);
+        let values = self.values.iter().flat_map(|named| &named.values);
+        let names = names.map(|(placeholder, name)| placeholder.len() + name.len());
+        names.chain(values.map(|(placeholder, value)| placeholder.len() + value.size())).sum()
+    }
+
     /// The names, as they were given.
     pub(crate) fn names(&self) -> Option<&Entries<String>> {
         self.names.as_ref()

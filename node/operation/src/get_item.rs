@@ -53,11 +53,11 @@ impl Shape for Members {
 /// A GetItem request, checked by every rule that needs no table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    table: TableReference,
-    key: AttributeMap,
-    projection: Option<Projection>,
-    consistent: bool,
-    return_capacity: ReturnConsumedCapacity,
+    pub(crate) table: TableReference,
+    pub(crate) key: AttributeMap,
+    pub(crate) projection: Option<Projection>,
+    pub(crate) consistent: bool,
+    pub(crate) return_capacity: ReturnConsumedCapacity,
 }
 
 impl Input {
@@ -120,11 +120,11 @@ impl Input {
 
 /// A GetItem on one table, validated.
 pub struct GetItem {
-    table: TableId,
-    location: Location,
-    projection: Option<Projection>,
+    pub(crate) table: TableId,
+    pub(crate) location: Location,
+    pub(crate) projection: Option<Projection>,
     consistent: bool,
-    charge: Charge,
+    pub(crate) charge: Charge,
     /// What was found, once it was looked for.
     found: Option<Option<SharedItem>>,
 }

@@ -8,6 +8,9 @@ use stator_protocol::ApiError;
 
 use crate::batch_write_item::BatchWriteItem;
 use crate::table::serving;
+use crate::transaction::get::TransactGet;
+use crate::transaction::write::TransactWrite;
+use crate::transaction::{transact_get_items, transact_write_items};
 use crate::{
     ItemCommand, ReadCommand, ServiceInfo, TableReference, batch_get_item, batch_write_item,
     delete_item, get_item, put_item, query, scan, update_item,
@@ -32,6 +35,10 @@ pub enum ItemRequest {
     Query(query::Input),
     /// Scan.
     Scan(scan::Input),
+    /// TransactWriteItems.
+    TransactWriteItems(transact_write_items::Input),
+    /// TransactGetItems.
+    TransactGetItems(transact_get_items::Input),
 }
 
 /// What a request about items comes to.
@@ -43,6 +50,10 @@ pub enum ItemWork {
     Batch(BatchWriteItem),
     /// A read.
     Read(ReadCommand),
+    /// Writes of which all are done, or none.
+    TransactWrite(Box<TransactWrite>),
+    /// Reads at one moment.
+    TransactGet(TransactGet),
 }
 
 impl ItemRequest {
@@ -56,6 +67,8 @@ impl ItemRequest {
             | Self::DeleteItem(_)
             | Self::BatchWriteItem(_)
             | Self::GetItem(_)
+            | Self::TransactWriteItems(_)
+            | Self::TransactGetItems(_)
             | Self::BatchGetItem(_) => None,
         }
     }
@@ -70,7 +83,11 @@ impl ItemRequest {
             Self::DeleteItem(input) => input.precondition.asks_much(),
             Self::Query(input) => input.asks_much(),
             Self::Scan(input) => input.asks_much(),
-            Self::BatchWriteItem(_) | Self::GetItem(_) | Self::BatchGetItem(_) => false,
+            Self::TransactWriteItems(input) => input.asks_much(),
+            Self::TransactGetItems(_)
+            | Self::BatchWriteItem(_)
+            | Self::GetItem(_)
+            | Self::BatchGetItem(_) => false,
         }
     }
 
@@ -112,6 +129,12 @@ impl ItemRequest {
             Self::Scan(input) => {
                 let table = table(input.table())?;
                 ItemWork::Read(ReadCommand::Page(Box::new(input.validate(table)?)))
+            }
+            Self::TransactWriteItems(input) => {
+                ItemWork::TransactWrite(Box::new(input.validate(catalog, service)?))
+            }
+            Self::TransactGetItems(input) => {
+                ItemWork::TransactGet(input.validate(catalog, service)?)
             }
         })
     }

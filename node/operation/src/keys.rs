@@ -7,7 +7,9 @@ use stator_model::{
 };
 use stator_protocol::ApiError;
 
-use crate::constraint::invalid;
+use crate::constraint::{INVALID, invalid};
+
+const MISMATCH: &str = "The provided key element does not match the schema";
 
 /// The part of an attribute in the key, which decides its limit.
 #[derive(Clone, Copy)]
@@ -51,7 +53,7 @@ pub(crate) fn of_item_in_batch(item: &Item, schema: &KeySchema) -> Result<Primar
 /// # Errors
 /// ValidationException: one missing, too many, of another type; empty; too long.
 pub(crate) fn of_parameter(key: &AttributeMap, schema: &KeySchema) -> Result<PrimaryKey, ApiError> {
-    let mismatch = || ApiError::validation("The provided key element does not match the schema");
+    let mismatch = || ApiError::validation(MISMATCH);
     if key.len() != schema.attributes().count() {
         return Err(mismatch());
     }
@@ -65,12 +67,20 @@ pub(crate) fn of_parameter(key: &AttributeMap, schema: &KeySchema) -> Result<Pri
     })
 }
 
+/// Whether an error says that a key is missing or has another type, be it one of an index. That cancels a transaction, and is no
+/// ValidationException there.
+pub(crate) fn is_mismatch(error: &ApiError) -> bool {
+    let text = error.message().unwrap_or_default();
+    let text = text.strip_prefix(INVALID).unwrap_or(text);
+    [MISMATCH, "Missing the key ", "Type mismatch for "].iter().any(|start| text.starts_with(start))
+}
+
 /// Whether a parameter is a key of these attributes, and no more.
 ///
 /// # Errors
 /// As [`of_parameter`].
 pub(crate) fn check_parameter(key: &AttributeMap, keys: &KeyAttributes) -> Result<(), ApiError> {
-    let mismatch = || ApiError::validation("The provided key element does not match the schema");
+    let mismatch = || ApiError::validation(MISMATCH);
     if key.len() != keys.attributes().count() {
         return Err(mismatch());
     }
@@ -129,6 +139,16 @@ pub(crate) fn check_not_empty(name: &str, key: &KeyValue) -> Result<(), ApiError
         "One or more parameter values are not valid. The AttributeValue for a key attribute cannot \
          contain an empty {kind} value. Key: {name}"
     )))
+}
+
+/// Whether no value of a `Key` parameter is empty, whatever its table is.
+///
+/// # Errors
+/// ValidationException.
+pub(crate) fn check_none_empty(key: &AttributeMap) -> Result<(), ApiError> {
+    key.iter().try_for_each(|(name, value)| {
+        KeyValue::from_attribute(value).map_or(Ok(()), |value| check_not_empty(name, &value))
+    })
 }
 
 /// The key, if it is not empty and within its limit. The misspelt texts are the service's.

@@ -61,6 +61,7 @@ pub mod streams;
 mod table;
 pub mod tag_resource;
 mod tags;
+pub mod transaction;
 pub mod transfer;
 mod unbuilt;
 pub mod untag_resource;
@@ -78,7 +79,7 @@ use self::transfer::TransferOperation;
 
 pub use backups::{BackupChange, BackupLook};
 pub use capacity::{CapacityUnits, Consumed};
-pub use command::{Current, Evaluation, ItemCommand, ItemWrite, Prepared};
+pub use command::{Current, Evaluation, ItemCommand, ItemWrite, Preview};
 pub use control::{Alteration, Look};
 pub use description::{DescribedTable, TableStatistics};
 pub use items::{ItemRequest, ItemWork};
@@ -150,6 +151,10 @@ pub enum Operation {
     Query,
     /// Scan.
     Scan,
+    /// TransactWriteItems.
+    TransactWriteItems,
+    /// TransactGetItems.
+    TransactGetItems,
     /// ListStreams.
     ListStreams,
     /// DescribeStream.
@@ -429,6 +434,20 @@ pub const OPERATIONS: &[OperationSpec] = &[
         name: "Scan",
         kind: Kind::Read,
         action: "dynamodb:Scan",
+    },
+    OperationSpec {
+        operation: Operation::TransactWriteItems,
+        service: Service::DynamoDb,
+        name: "TransactWriteItems",
+        kind: Kind::Write,
+        action: "dynamodb:TransactWriteItems",
+    },
+    OperationSpec {
+        operation: Operation::TransactGetItems,
+        service: Service::DynamoDb,
+        name: "TransactGetItems",
+        kind: Kind::Read,
+        action: "dynamodb:TransactGetItems",
     },
     OperationSpec {
         operation: Operation::ListStreams,

@@ -144,6 +144,7 @@ impl LocalIndexes {
         location: &Location,
         (before, collection_bytes): (Option<&SharedItem>, u64),
         evaluation: Evaluation,
+        may_refuse: bool,
     ) -> Evaluation {
         let Evaluation { write, reply: Ok(mut written), expiry, looked_at, .. } = evaluation else {
             return evaluation;
@@ -154,7 +155,7 @@ impl LocalIndexes {
         let was = held(before) + changes.entries.iter().map(EntryWrite::bytes_before).sum::<u64>();
         let is = held(after) + changes.entries.iter().map(EntryWrite::bytes_after).sum::<u64>();
         let bytes = (collection_bytes + is).saturating_sub(was);
-        if bytes > limits::COLLECTION_BYTES && is > was {
+        if bytes > limits::COLLECTION_BYTES && is > was && may_refuse {
             return Evaluation::refused(ApiError::collection_too_large());
         }
         written.consumed.add_local(changes.arms);

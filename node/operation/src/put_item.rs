@@ -96,7 +96,7 @@ impl Input {
     /// ValidationException.
     pub fn validate(self, table: &Arc<TableDescription>) -> Result<PutItem, ApiError> {
         if !self.size.is_allowed() {
-            return Err(ApiError::validation("Item size has exceeded the maximum allowed size"));
+            return Err(too_large());
         }
         self.precondition.check_paths(table)?;
         let key = keys::of_item(&self.item, &table.key_schema)?;
@@ -116,6 +116,11 @@ impl Input {
             is_loaded: false,
         })
     }
+}
+
+/// The refusal of an item that is too large.
+pub(crate) fn too_large() -> ApiError {
+    ApiError::validation("Item size has exceeded the maximum allowed size")
 }
 
 /// A PutItem on one table, validated.

@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use stator_catalog::{Catalog, PartitionDescription};
 use stator_model::{
-    ItemSize, KeyRange, KeyType, LocalIndexId, Location, PartitionId, Shard, SharedItem, TableId,
-    Timestamp,
+    ItemSize, KeyRange, KeyType, LocalIndexId, Location, LogIndex, PartitionId, Shard, SharedItem,
+    TableId, Timestamp,
 };
 use stator_protocol::ApiError;
 
@@ -52,12 +52,46 @@ pub struct Part {
 pub enum Place {
     /// The item here.
     Item(Location),
+    /// The item here, as a transaction looks at it.
+    Versioned(Location, Wanted),
     /// The items of a range. A partition answers for what of the range it holds.
     Range(Walk),
     /// The shards that this partition wrote.
     Shards(PartitionId),
     /// Records of such a shard.
     Changes(ChangeWalk),
+}
+
+/// What a transaction wants to know of an item.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Wanted {
+    /// Its version and its size.
+    Version {
+        /// Whether this look pays for the transaction's read of it.
+        is_charged: bool,
+    },
+    /// The item too, if it has this version.
+    Item(Version),
+}
+
+/// An item never has a version again that it had before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Version {
+    /// It is there, with this stamp.
+    Written(Timestamp),
+    /// It is missing, and this partition has not deleted it after this entry of its log.
+    Missing(PartitionId, LogIndex),
+}
+
+/// What a transaction has found of an item.
+#[derive(Clone)]
+pub struct Versioned {
+    /// Its version.
+    pub version: Version,
+    /// Its size; 0 if it is missing.
+    pub size: ItemSize,
+    /// The item, if it is there and was wanted.
+    pub item: Option<SharedItem>,
 }
 
 /// A walk over the records of a shard, until the room is used up.
@@ -172,6 +206,8 @@ impl Room {
 pub enum PartContent {
     /// The item, if there is one.
     Item(Option<SharedItem>),
+    /// The item with its version.
+    Versioned(Versioned),
     /// The items of the range.
     Rows(Rows),
     /// The shards.
@@ -251,7 +287,9 @@ impl Part {
     /// apart.
     pub fn partition<'a>(&self, catalog: &'a Catalog) -> Option<&'a Arc<PartitionDescription>> {
         match &self.place {
-            Place::Item(location) => catalog.locate(self.table, location),
+            Place::Item(location) | Place::Versioned(location, _) => {
+                catalog.locate(self.table, location)
+            }
             Place::Range(Walk { range, order: Order::Ascending, .. }) => {
                 catalog.locate(self.table, &Location::from_bytes(range.start.clone()))
             }
@@ -264,12 +302,23 @@ impl Part {
         }
     }
 
-    /// The units that it takes to find this. Streams take none.
+    /// Whether it takes units of its table. Streams take none, and a transaction pays once for each item.
+    pub fn is_charged(&self) -> bool {
+        match self.place {
+            Place::Item(_) | Place::Range(_) => self.table != TableId::TRANSACTIONS,
+            Place::Versioned(_, Wanted::Version { is_charged }) => is_charged,
+            Place::Versioned(_, Wanted::Item(_)) | Place::Shards(_) | Place::Changes(_) => false,
+        }
+    }
+
+    /// The units that it takes to find this.
     pub fn units(&self, found: &PartContent) -> CapacityUnits {
         let of = |size| CapacityUnits::of_read(size, self.consistent);
         let is_scan = || matches!(&self.place, Place::Range(walk) if walk.collection().is_none());
         match found {
             PartContent::Item(item) => of(item.as_ref().map_or(ItemSize(0), |item| item.size())),
+            PartContent::Versioned(found) if self.is_charged() => of(found.size).twice(),
+            PartContent::Versioned(_) => CapacityUnits::default(),
             // A page without items cannot end early: a Scan of many empty partitions might never have the units.
             PartContent::Rows(Rows { rows, .. }) if rows.is_empty() && is_scan() => {
                 CapacityUnits::default()
@@ -287,7 +336,10 @@ impl Part {
     #[must_use]
     pub fn within(self, partition: &KeyRange) -> Self {
         let place = match self.place {
-            whole @ (Place::Item(_) | Place::Shards(_) | Place::Changes(_)) => whole,
+            whole @ (Place::Item(_)
+            | Place::Versioned(..)
+            | Place::Shards(_)
+            | Place::Changes(_)) => whole,
             Place::Range(walk) => {
                 Place::Range(Walk { range: walk.range.intersect(partition), ..walk })
             }

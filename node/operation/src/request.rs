@@ -10,6 +10,7 @@ use crate::backups::{
 };
 use crate::page::Paged;
 use crate::streams::{describe_stream, get_records, get_shard_iterator, list_streams};
+use crate::transaction::{self, transact_get_items, transact_write_items};
 use crate::{
     Alteration, BackupChange, BackupLook, ItemRequest, Look, Operation, StreamRequest, Written,
     batch_get_item, batch_write_item, create_table, delete_item, delete_table, describe_endpoints,
@@ -130,6 +131,12 @@ impl Request {
             }
             Operation::Query => Self::Items(ItemRequest::Query(query::Input::parse(body)?)),
             Operation::Scan => Self::Items(ItemRequest::Scan(scan::Input::parse(body)?)),
+            Operation::TransactWriteItems => Self::Items(ItemRequest::TransactWriteItems(
+                transact_write_items::Input::parse(body)?,
+            )),
+            Operation::TransactGetItems => {
+                Self::Items(ItemRequest::TransactGetItems(transact_get_items::Input::parse(body)?))
+            }
             Operation::ListStreams => {
                 Self::Look(Look::ListStreams(list_streams::Input::parse(body)?))
             }
@@ -172,6 +179,11 @@ impl Request {
         }
     }
 
+    /// Whether it is a transaction that writes.
+    pub const fn may_have_token(&self) -> bool {
+        matches!(self, Self::Items(ItemRequest::TransactWriteItems(_)))
+    }
+
     /// Whether it may take long though it is short.
     pub fn asks_much(&self) -> bool {
         match self {
@@ -194,7 +206,10 @@ impl Request {
     pub const fn may_answer_much(&self) -> bool {
         match self {
             Self::Items(
-                ItemRequest::BatchGetItem(_) | ItemRequest::Query(_) | ItemRequest::Scan(_),
+                ItemRequest::TransactGetItems(_)
+                | ItemRequest::BatchGetItem(_)
+                | ItemRequest::Query(_)
+                | ItemRequest::Scan(_),
             )
             | Self::Stream(StreamRequest::GetRecords(_)) => true,
             Self::Items(
@@ -202,6 +217,7 @@ impl Request {
                 | ItemRequest::UpdateItem(_)
                 | ItemRequest::DeleteItem(_)
                 | ItemRequest::BatchWriteItem(_)
+                | ItemRequest::TransactWriteItems(_)
                 | ItemRequest::GetItem(_),
             )
             | Self::CreateTable(_)
@@ -259,6 +275,10 @@ pub enum Reply {
     BatchGetItem(batch_get_item::Output),
     /// Query or Scan.
     Page(Paged),
+    /// TransactWriteItems.
+    TransactWriteItems(transaction::write::Output),
+    /// TransactGetItems.
+    TransactGetItems(transaction::get::Output),
     /// ListStreams.
     ListStreams(list_streams::Output),
     /// DescribeStream.
@@ -293,6 +313,8 @@ impl Reply {
             Self::GetItem(output) => output.write_json(writer),
             Self::BatchGetItem(output) => output.write_json(writer),
             Self::Page(page) => page.write_json(writer),
+            Self::TransactWriteItems(output) => output.write_json(writer),
+            Self::TransactGetItems(output) => output.write_json(writer),
             Self::ListStreams(output) => output.write_json(writer),
             Self::DescribeStream(output) => output.write_json(writer),
             Self::GetShardIterator(output) => output.write_json(writer),

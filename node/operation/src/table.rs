@@ -121,6 +121,16 @@ impl TableReference {
         }))
     }
 
+    /// The table that an action of a transaction names; `None` if it was noted that it is none.
+    pub(crate) fn of_action(given: Option<String>, violations: &mut Violations) -> Option<Self> {
+        let given = violations.required("tableName", given)?;
+        if given.is_empty() {
+            violations.length("tableName", &given, 1, NAME_CHARS);
+            return None;
+        }
+        Self::parse(given, By::Items).map_err(|wrong| violations.append(wrong)).ok()
+    }
+
     /// The table that an operation on tables names.
     ///
     /// # Errors

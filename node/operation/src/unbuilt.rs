@@ -42,8 +42,6 @@ const DYNAMODB: &[&str] = &[
     "PutResourcePolicy",
     "SearchVectors",
     "StartBulkPutItems",
-    "TransactGetItems",
-    "TransactWriteItems",
     "UpdateContributorInsights",
     "UpdateGlobalTable",
     "UpdateGlobalTableSettings",

@@ -24,6 +24,7 @@ mod control;
 mod found;
 mod part;
 mod refusal;
+mod transaction;
 
 use std::time::Duration;
 
@@ -38,6 +39,7 @@ use crate::ItemCommand;
 use crate::read::Part;
 
 pub use answer::{NotDone, WriteAnswer};
+pub(crate) use command::meaning;
 pub use control::{ControlAnswer, ControlRequest};
 pub use found::ReadAnswer;
 

@@ -7,6 +7,7 @@ use stator_protocol::JsonWriter;
 
 use crate::capacity::{CapacityUnits, Charge, Consumed};
 use crate::local_index::CollectionMetrics;
+use crate::transaction::Held;
 
 /// The answer of an operation that writes one item.
 #[derive(Clone)]
@@ -16,6 +17,8 @@ pub struct Written {
     pub(crate) charge: Charge,
     /// What the answer says of the item collection, in a table with local indexes.
     pub(crate) collection: Option<CollectionMetrics>,
+    /// For a prepare, what it has left.
+    pub(crate) held: Option<Held>,
 }
 
 impl Written {
@@ -25,7 +28,7 @@ impl Written {
         units: CapacityUnits,
         charge: Charge,
     ) -> Self {
-        Self { attributes, consumed: units.into(), charge, collection: None }
+        Self { attributes, consumed: units.into(), charge, collection: None, held: None }
     }
 
     /// What the write was charged.

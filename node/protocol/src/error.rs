@@ -11,6 +11,7 @@ use crate::JsonWriter;
 mod backups;
 mod code;
 mod throttled;
+mod transactions;
 mod transfer;
 
 pub use code::ErrorCode;
@@ -22,10 +23,18 @@ pub use throttled::ThrottlingReason;
 pub struct ApiError {
     code: ErrorCode,
     message: Option<Cow<'static, str>>,
-    /// The item that a failed condition looked at, if the request wants to see it.
-    item: Option<Box<Item>>,
+    detail: Option<Box<Detail>>,
     /// What throttles the request.
     reason: Option<Box<ThrottlingReason>>,
+}
+
+/// What an error shows beside its message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Detail {
+    /// The item that a failed condition looked at, if the request wants to see it.
+    Item(Item),
+    /// For each action of a transaction, why it was cancelled.
+    Reasons(Vec<Option<ApiError>>),
 }
 
 /// A message: a text of the service, or one made from it.
@@ -37,7 +46,7 @@ impl ApiError {
     }
 
     const fn without_message(code: ErrorCode) -> Self {
-        Self { code, message: None, item: None, reason: None }
+        Self { code, message: None, detail: None, reason: None }
     }
 
     /// A request that the service's rules refuse.
@@ -172,7 +181,7 @@ impl ApiError {
     pub fn conditional_check_failed(item: Option<Item>) -> Self {
         let code = ErrorCode::ConditionalCheckFailedException;
         let message = Some("The conditional request failed".into());
-        Self { code, message, item: item.map(Box::new), reason: None }
+        Self { code, message, detail: item.map(Detail::Item).map(Box::new), reason: None }
     }
 
     /// An item collection that would grow beyond its limit.
@@ -209,7 +218,7 @@ impl ApiError {
         Self {
             code,
             message: message.map(Cow::Owned),
-            item: item.map(Box::new),
+            detail: item.map(Detail::Item).map(Box::new),
             reason: reason.map(Box::new),
         }
     }
@@ -236,11 +245,14 @@ impl ApiError {
 
     /// The item that a failed condition looked at, if the client is to see it.
     pub fn item(&self) -> Option<&Item> {
-        self.item.as_deref()
+        match self.detail.as_deref() {
+            Some(Detail::Item(item)) => Some(item),
+            Some(Detail::Reasons(_)) | None => None,
+        }
     }
 
     /// The body of the answer: `{"__type":"<prefix>#<name>","message":"…"}`, and the `Item` of a condition
-    /// that failed, or the `ThrottlingReasons` of a request that has to wait.
+    /// that failed, the `CancellationReasons` of a transaction, or the `ThrottlingReasons` of a request that has to wait.
     pub fn to_body(&self) -> Vec<u8> {
         let mut writer = JsonWriter::new();
         writer.object(|body| {
@@ -253,9 +265,10 @@ impl ApiError {
             if let (Some(key), Some(message)) = (key, &self.message) {
                 body.member(key).text(message);
             }
-            if let Some(item) = &self.item {
-                body.member("Item").item(&**item);
+            if let Some(item) = self.item() {
+                body.member("Item").item(item);
             }
+            self.write_cancellation_reasons(body);
             self.write_reasons(body);
         });
         writer.into_bytes()

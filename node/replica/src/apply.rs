@@ -10,6 +10,7 @@
 //! IMPORTANT: an entry evaluated under another epoch or description version than the partition's
 //! applies as nothing, on every replica alike.
 
+mod intents;
 mod lanes;
 
 use std::collections::{HashMap, VecDeque};
@@ -24,6 +25,7 @@ use crate::entry::{IndexCount, Split, WriteSet};
 use crate::handle::ReplicaHandle;
 use crate::machine::{Deferred, Fate};
 
+use self::intents::{Inherited, IntentChange};
 use self::lanes::Lanes;
 pub use self::lanes::Limits;
 
@@ -183,6 +185,7 @@ pub struct Applier {
     /// the old one must not change the new one.
     states: HashMap<(PartitionId, TabletId), PartitionState>,
     lanes: Lanes,
+    inherited: Inherited,
 }
 
 /// What one round will make visible once its batch is in the store.
@@ -192,6 +195,8 @@ struct Staged {
     /// One for each task with entries, with the index and, if it brought what a leader has to know, the state
     /// as of the end of that task: a later task of the round may have gone further.
     moved: Vec<(Arc<ReplicaHandle>, LogIndex, Option<Box<PartitionState>>)>,
+    /// For each task that changes intents.
+    intents: Vec<(Arc<ReplicaHandle>, Vec<IntentChange>)>,
     settled: Vec<(Deferred, Fate)>,
     /// Splits, and replicas that are closed.
     others: Vec<Applied>,
@@ -205,7 +210,8 @@ impl Applier {
 
     /// An applier with other limits.
     pub fn with_limits(engine: Arc<dyn Engine>, limits: Limits) -> Self {
-        Self { engine, states: HashMap::new(), lanes: Lanes::new(limits) }
+        let (states, inherited) = (HashMap::new(), Inherited::default());
+        Self { engine, states, lanes: Lanes::new(limits), inherited }
     }
 
     /// Takes tasks in; `now` is on a clock that never goes back.
@@ -248,6 +254,9 @@ impl Applier {
             self.stage(task, &mut staged)?;
         }
         self.engine.commit(staged.batch)?;
+        for (handle, changes) in staged.intents {
+            self.inherited.show(&handle, changes);
+        }
         let mut done = Vec::with_capacity(staged.moved.len() + staged.others.len());
         for (handle, index, changed) in staged.moved {
             let partition = handle.partition();
@@ -268,11 +277,13 @@ impl Applier {
     fn stage(&mut self, task: ApplyTask, staged: &mut Staged) -> Result<(), Error> {
         match task {
             ApplyTask::Open { handle, state } => {
+                self.inherited.open(&*self.engine, &handle, &state)?;
                 handle.set_statistics(&state);
                 self.states.insert((handle.partition(), handle.tablet()), *state);
             }
             ApplyTask::Close { partition, tablet } => {
                 self.states.remove(&(partition, tablet));
+                self.inherited.close(tablet);
                 staged.others.push(Applied::Closed { partition, tablet });
             }
             ApplyTask::Entries { handle, entries } => {
@@ -290,7 +301,7 @@ impl Applier {
     ) -> Result<(), Error> {
         let partition = handle.partition();
         let Some(state) = self.states.get_mut(&(partition, handle.tablet())) else { return Ok(()) };
-        let mut has_other_state = false;
+        let (mut has_other_state, mut changes) = (false, Vec::new());
         for entry in entries {
             if entry.index != state.applied.next() {
                 return Err(Error::OutOfOrder {
@@ -309,6 +320,9 @@ impl Applier {
                 Some(writes) => {
                     // The leader goes on with the state as it is then.
                     has_other_state |= writes.next_version().is_some() || writes.split().is_some();
+                    if takes_effect(state, &writes) {
+                        intents::stage(&handle, (entry.index, &writes), &mut changes)?;
+                    }
                     let place = (partition, handle.tablet());
                     let (fate, child) = stage_writes(state, place, writes, &mut staged.batch);
                     let (parent, tablet, index) = (partition, handle.tablet(), entry.index);
@@ -330,6 +344,9 @@ impl Applier {
         let index = state.applied;
         let is_needed = has_other_state || planted!(LeadsTooEarly);
         let state = is_needed.then(|| Box::new(state.clone()));
+        if !changes.is_empty() {
+            staged.intents.push((Arc::clone(&handle), changes));
+        }
         staged.moved.push((handle, index, state));
         Ok(())
     }
@@ -341,6 +358,12 @@ fn index_totals(count: &IndexCount) -> Option<IndexTotals> {
     Some(IndexTotals { index, entries: count.entries, bytes: count.bytes })
 }
 
+/// Whether an entry was evaluated under the epoch and the version that the partition has.
+fn takes_effect(state: &PartitionState, writes: &WriteSet) -> bool {
+    let is_of_epoch = writes.epoch() == state.epoch || planted!(EvaluatesWhileSplitting);
+    is_of_epoch && writes.version() == state.description_version
+}
+
 /// Puts what an entry writes into the batch, and counts it in the state, which names the entry as applied. Returns what was split off, too.
 pub(crate) fn stage_writes(
     state: &mut PartitionState,
@@ -348,8 +371,7 @@ pub(crate) fn stage_writes(
     writes: WriteSet,
     batch: &mut Batch,
 ) -> (Fate, Option<Child>) {
-    let is_of_epoch = writes.epoch() == state.epoch || planted!(EvaluatesWhileSplitting);
-    if !is_of_epoch || writes.version() != state.description_version {
+    if !takes_effect(state, &writes) {
         return (Fate::Void, None);
     }
     state.highest = state.highest.max(writes.highest());

@@ -27,9 +27,9 @@ pub use self::notes::{BaseNote, Progress};
 /// The name of the pass that fills a partition of a restored table.
 const RESTORE: &[u8] = b"restore";
 
-/// Takes the changes of a partition, in their order.
+/// Takes the changes of a partition. Those of one item come in their order.
 pub trait Sections {
-    /// A change, with the item before and after. Returns whether there is room for more.
+    /// A change, when it counts, and the item before and after. Returns whether there is room for more; a few may come all the same.
     fn change(
         &mut self,
         location: Location,
@@ -49,6 +49,8 @@ pub struct Source<'a> {
     /// What was applied before the view was taken.
     found: LogIndex,
     state: PartitionState,
+    /// The view has every write that counts by then. That of a transaction counts at its commit, and is recorded later.
+    pub closed: Timestamp,
     /// How far its changes are archived; `None` if that has not begun.
     pub progress: Option<Progress>,
     /// Its last base, if the log has no gap since.
@@ -68,7 +70,8 @@ impl<'a> Source<'a> {
         table: &'a TableDescription,
     ) -> Result<Option<Self>, Error> {
         let Some(archiving) = table.archiving else { return Ok(None) };
-        let (found, view) = (handle.applied(), engine.snapshot()?);
+        let (found, closed) = (handle.applied(), handle.closed());
+        let view = engine.snapshot()?;
         let state = read_state(&*view, handle.partition(), handle.tablet())?;
         // IMPORTANT: under a version that this node does not know yet, it may have stopped.
         if !(archiving.since..=table.version).contains(&state.description_version) {
@@ -79,7 +82,7 @@ impl<'a> Source<'a> {
         let base = notes.base(&*view, handle.tablet(), progress.as_ref())?;
         let lost =
             notes.lost(&*view, handle.tablet())?.max(crate::trim::shortened(&*view, handle)?);
-        Ok(Some(Self { view, handle, table, notes, found, state, progress, base, lost }))
+        Ok(Some(Self { view, handle, table, notes, found, state, closed, progress, base, lost }))
     }
 
     /// No later write has this timestamp, or an earlier one.
@@ -117,6 +120,7 @@ impl<'a> Source<'a> {
         let mut progress = progress.despite(self.lost);
         let splits = self.notes.splits(&*self.view, self.handle.tablet())?.into_iter();
         for (until, end) in splits.chain([(self.highest(), self.range().end.clone())]) {
+            let until = until.min(self.closed);
             if until <= progress.until {
                 continue;
             }
@@ -134,34 +138,39 @@ impl<'a> Source<'a> {
         Ok(progress)
     }
 
-    /// Returns whether there is room for more.
+    /// Gives `sections` the changes that count up to `until`, or up to where they have no more room. Returns whether they have.
     fn changes_until(
         &self,
         progress: &mut Progress,
-        until: Timestamp,
+        mut until: Timestamp,
         sections: &mut impl Sections,
     ) -> Result<bool, Error> {
         let key = |at| keys::change_key(self.handle.partition(), at);
-        let (from, end) = (key(progress.until), key(until));
+        let (from, end) = (key(progress.until), key(self.highest()));
+        let mut has_room = true;
         for record in
             self.view.scan(self.handle.tablet(), Bound::Excluded(&from), Bound::Included(&end))
         {
             let (key, value) = record?;
-            let ChangeRecord { old, new, .. } = ChangeRecord::decode(&value)?;
-            progress.until = keys::timestamp_in(&key)?;
-            progress.bytes = progress.bytes.saturating_add(value.len() as u64);
-            let location =
-                new.as_ref().or(old.as_ref()).and_then(|item| location(self.table, item));
-            if !sections.change(
-                location.ok_or_else(|| ChangeRecord::without_key(&value))?,
-                progress.until,
-                (old, new),
-            ) {
-                return Ok(false);
+            let ChangeRecord { old, new, transactions, .. } = ChangeRecord::decode(&value)?;
+            let position = keys::timestamp_in(&key)?;
+            let at = transactions.commit.map_or(position, |commit| commit.at);
+            if progress.until < at && at <= until {
+                progress.bytes = progress.bytes.saturating_add(value.len() as u64);
+                let location =
+                    new.as_ref().or(old.as_ref()).and_then(|item| location(self.table, item));
+                let location = location.ok_or_else(|| ChangeRecord::without_key(&value))?;
+                if !sections.change(location, at, (old, new)) {
+                    (until, has_room) = (until.min(position), false);
+                }
+            }
+            // No later record counts before this one, or before an intent that was open then.
+            if position >= until && transactions.oldest_intent.is_none_or(|oldest| oldest > until) {
+                break;
             }
         }
         progress.until = until;
-        Ok(true)
+        Ok(has_room)
     }
 
     /// Shows the items from a location on, in their binary form, while `take` has room. Returns where the next is, if there is one.

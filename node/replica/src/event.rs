@@ -8,10 +8,10 @@ use rpds::RedBlackTreeMapSync;
 use stator_catalog::{Catalog, Command, Outcome, Refusal};
 use stator_log::{Checkpoint, Record};
 use stator_model::{
-    DescriptionVersion, LogIndex, NodeId, PartitionId, ReplicaId, SharedItem, TableDescription,
-    TableId, TabletId, Timestamp, UnixMillis, planted,
+    DescriptionVersion, Intent, LogIndex, NodeId, PartitionId, ReplicaId, SharedItem,
+    TableDescription, TableId, TabletId, Timestamp, UnixMillis, planted,
 };
-use stator_operation::{Current, ItemCommand, Prepared, Written};
+use stator_operation::{Current, ItemCommand, Preview, Written};
 use stator_protocol::ApiError;
 
 use crate::apply::{Applied, ApplyTask};
@@ -40,6 +40,8 @@ pub enum Answer {
     Done(Result<Written, ApiError>),
     /// It was not carried out, or that is unknown; the command comes back where it was not begun.
     NotDone(NotDone, Option<Box<ItemCommand>>),
+    /// Nothing was done: a transaction holds the item so.
+    Held(Arc<Intent>, Box<ItemCommand>),
 }
 
 /// The answer to a command on the catalog.
@@ -105,7 +107,7 @@ pub struct Prefetched {
     /// The item.
     pub item: Option<SharedItem>,
     /// What was evaluated of the command against it.
-    pub prepared: Option<Box<Prepared>>,
+    pub preview: Option<Box<Preview>>,
     /// Bytes of the item's collection; 0 where nothing asks for them.
     pub collection_bytes: u64,
 }

@@ -20,6 +20,7 @@ use stator_model::{
 use stator_operation::read::Place;
 use stator_store::state::{IndexTotals, PartitionState};
 
+use crate::intents::Intents;
 use crate::lag::IndexStatus;
 
 /// A replica as readers see it.
@@ -51,12 +52,22 @@ pub struct ReplicaHandle {
     trimmed: AtomicU64,
     /// Records up to this timestamp are being deleted.
     forgotten: AtomicU64,
+    /// As of what is applied; `None` until the applier has read them.
+    intents: Mutex<Option<Intents>>,
+    /// False if it is known that there are none.
+    may_have_intents: AtomicBool,
+    /// The highest timestamp of what is applied.
+    highest: AtomicU64,
+    /// For each slot of items, an entry after which none of them was deleted.
+    deletes: [AtomicU64; DELETE_SLOTS],
     waiting: Mutex<Vec<(LogIndex, Wake)>>,
     meter: Meter,
 }
 
 /// The lease of a single voter.
 const FOR_EVER: u64 = u64::MAX;
+/// Into how many slots items are sorted for their deletes. A transaction that reads a missing item begins again after a delete in its slot.
+const DELETE_SLOTS: usize = 64;
 /// No node has this id.
 const NO_NODE: u64 = u64::MAX;
 
@@ -99,6 +110,10 @@ impl ReplicaHandle {
             index_statuses: Mutex::new(Vec::new()),
             trimmed: AtomicU64::new(0),
             forgotten: AtomicU64::new(0),
+            intents: Mutex::new(None),
+            may_have_intents: AtomicBool::new(true),
+            highest: AtomicU64::new(0),
+            deletes: std::array::from_fn(|_| AtomicU64::new(applied.get())),
             waiting: Mutex::new(Vec::new()),
             meter: Meter::default(),
         }
@@ -138,7 +153,7 @@ impl ReplicaHandle {
     /// Whether all of a place lies in the partition.
     pub fn covers(&self, place: &Place) -> bool {
         let is_own = match place {
-            Place::Item(location) => self.contains(location),
+            Place::Item(location) | Place::Versioned(location, _) => self.contains(location),
             Place::Range(walk) => self.range().covers(&walk.range),
             Place::Shards(_) | Place::Changes(_) => true,
         };
@@ -168,6 +183,48 @@ impl ReplicaHandle {
     /// Bytes of its items. After a split they are an estimate.
     pub fn bytes(&self) -> u64 {
         self.bytes.load(Ordering::Relaxed).cast_signed().max(0).cast_unsigned()
+    }
+
+    /// Whether it is worth to look at its [intents](Self::intents). To be asked before the store is read.
+    pub fn may_have_intents(&self) -> bool {
+        self.may_have_intents.load(Ordering::Acquire)
+    }
+
+    /// Its intents, as of what is applied; `None` for a moment after it was opened.
+    pub fn intents(&self) -> Option<Intents> {
+        self.intents.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn set_intents(&self, intents: Intents) {
+        let mut shown = self.intents.lock().unwrap_or_else(PoisonError::into_inner);
+        self.may_have_intents.store(!intents.is_empty(), Ordering::Release);
+        *shown = Some(intents);
+    }
+
+    /// Up to where the partition is closed: the store has every write that counts by then, and no other will. A write of a transaction
+    /// counts at the timestamp of its commit, which is not before its prepare.
+    pub(crate) fn closed(&self) -> Timestamp {
+        // IMPORTANT: before the intents. The applier shows it after them.
+        let highest = Timestamp::from_bits(self.highest.load(Ordering::Acquire));
+        let oldest = self.intents().and_then(|intents| intents.oldest_write());
+        let oldest = oldest.filter(|_| !planted!(ClosedDespiteIntents));
+        oldest.map_or(highest, |oldest| highest.min(Timestamp::from_bits(oldest.bits() - 1)))
+    }
+
+    fn delete_slot(&self, location: &[u8]) -> &AtomicU64 {
+        let mix = |hash: usize, byte: &u8| hash.wrapping_mul(31).wrapping_add(usize::from(*byte));
+        let slot = self.deletes.get(location.iter().fold(0, mix) % DELETE_SLOTS);
+        slot.expect("a remainder is less than the length")
+    }
+
+    /// An entry after which this item was not deleted. To be asked after the store is read.
+    pub(crate) fn last_delete(&self, location: &Location) -> LogIndex {
+        LogIndex::new(self.delete_slot(location.as_bytes()).load(Ordering::Acquire))
+    }
+
+    /// The entry at this index deletes an item.
+    pub(crate) fn note_delete(&self, location: &[u8], index: LogIndex) {
+        self.delete_slot(location).store(index.get(), Ordering::Release);
     }
 
     /// What this replica serves.
@@ -356,6 +413,7 @@ impl ReplicaHandle {
     }
 
     pub(crate) fn set_statistics(&self, state: &PartitionState) {
+        self.highest.store(state.highest.bits(), Ordering::Release);
         self.items.store(state.items, Ordering::Relaxed);
         self.bytes.store(state.bytes, Ordering::Relaxed);
         if !state.local_indexes.is_empty() {

@@ -29,6 +29,7 @@ pub mod feed;
 mod fresh;
 mod group;
 mod handle;
+mod intents;
 mod lag;
 mod machine;
 mod members;
@@ -58,6 +59,7 @@ pub use event::{
 pub use fresh::STALENESS;
 pub use group::{Fault, Refused};
 pub use handle::{ReadPoint, ReplicaHandle};
+pub use intents::{Intents, Located};
 pub use lag::LagLimits;
 pub use machine::{ChangeLimits, ShardLimits};
 pub use message::{Envelope, PeerMessage};

@@ -105,10 +105,10 @@ pub(crate) enum Machine {
 
 impl Machine {
     /// Begins to evaluate: the term's first entry is applied, and this is the state then.
-    pub(crate) fn lead(&mut self, state: &PartitionState) {
+    pub(crate) fn lead(&mut self, state: &PartitionState, handle: &ReplicaHandle) {
         match self {
             Self::Catalog(machine) => machine.lead(),
-            Self::Table(machine) => machine.lead(state),
+            Self::Table(machine) => machine.lead(state, handle),
         }
     }
 

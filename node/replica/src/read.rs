@@ -4,9 +4,14 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use stator_model::{IndexLocation, KeyRange, LocalIndexId, Location, SharedItem, TabletId};
+use stator_model::{
+    IndexLocation, ItemSize, ItemView as _, KeyRange, LocalIndexId, Location, SharedItem, TabletId,
+    planted,
+};
 use stator_operation::ItemCommand;
-use stator_operation::read::{IndexSource, Order, PartContent, Place, Row, Rows, Source, Walk};
+use stator_operation::read::{
+    IndexSource, Order, PartContent, Place, Row, Rows, Source, Version, Versioned, Walk, Wanted,
+};
 use stator_store::{Engine, Entries, Error, ReadView, StoredItem, Value, collection, keys};
 
 use crate::changes::{read_changes, read_shards};
@@ -32,6 +37,9 @@ pub fn read(
 ) -> Result<PartContent, Error> {
     match place {
         Place::Item(location) => read_item(engine, handle, location).map(PartContent::Item),
+        Place::Versioned(location, wanted) => {
+            read_versioned(engine, handle, location, *wanted).map(PartContent::Versioned)
+        }
         Place::Range(walk) => read_range(engine, handle, walk).map(PartContent::Rows),
         Place::Shards(_) => read_shards(engine, handle).map(PartContent::Shards),
         Place::Changes(walk) => read_changes(engine, handle, walk).map(PartContent::Changes),
@@ -57,8 +65,8 @@ pub fn prefetch(
             value.map_or(Ok(0), |value| collection::decode(&value))?
         }
     };
-    let prepared = command.prepare(item.clone());
-    Ok(Prefetched { applied, item, prepared, collection_bytes })
+    let preview = command.preview(item.clone());
+    Ok(Prefetched { applied, item, preview, collection_bytes })
 }
 
 /// Looks one item up.
@@ -73,6 +81,23 @@ pub fn read_item(
     let value = engine.get(handle.tablet(), &keys::item_key(location))?;
     let stored = value.map(StoredItem::parse).transpose()?;
     Ok(stored.map(|item| Arc::new(item) as SharedItem))
+}
+
+fn read_versioned(
+    engine: &dyn Engine,
+    handle: &ReplicaHandle,
+    location: &Location,
+    wanted: Wanted,
+) -> Result<Versioned, Error> {
+    let value = engine.get(handle.tablet(), &keys::item_key(location))?;
+    let Some(item) = value.map(StoredItem::parse).transpose()? else {
+        let index = Some(handle.last_delete(location)).filter(|_| !planted!(MissingWithoutVersion));
+        let version = Version::Missing(handle.partition(), index.unwrap_or_default());
+        return Ok(Versioned { version, size: ItemSize(0), item: None });
+    };
+    let (version, size) = (Version::Written(item.header().timestamp), item.size());
+    let is_wanted = wanted == Wanted::Item(version) || planted!(NoSecondLook);
+    Ok(Versioned { version, size, item: is_wanted.then(|| Arc::new(item) as SharedItem) })
 }
 
 /// What lies in a range at one moment, until the room is used up.

@@ -307,7 +307,7 @@ fn shown(record: &ChangeRecord, table: &TableDescription, view: StreamView) -> O
     let old = record.old.as_ref().map(|item| recording.before(item));
     let new = record.new.as_ref().map(|item| recording.after(item));
     let (old, new) = (old.as_ref().map(|it| it.view()), new.as_ref().map(|it| it.view()));
-    Some(change::encode(record.by_service, old, new).into())
+    Some(change::encode(record.by_service, record.transactions, old, new).into())
 }
 
 /// Notes that these records are being deleted; returns the timestamp of the last one.

@@ -9,6 +9,7 @@
 
 mod leaders;
 mod read;
+mod reading;
 mod resolve;
 mod serve;
 #[cfg(test)]
@@ -17,5 +18,6 @@ mod write;
 
 pub use leaders::{Alone, Leaders};
 pub use read::{ReadRoute, ReadStep};
+pub use reading::{OnePart, Reading};
 pub use serve::{ServedRead, ServedReadStep, ServedWrite, ServedWriteStep};
 pub use write::{Attempt, WriteRoute, WriteStep};

@@ -24,10 +24,11 @@ use stator_operation::{ReadCommand, Reply};
 use stator_protocol::ApiError;
 
 use crate::leaders::{Leaders, Search};
+use crate::reading::Reading;
 use crate::resolve::serving;
 
 /// What to do next for a read.
-pub enum ReadStep {
+pub enum ReadStep<T = Reply> {
     /// Read this part at the replica of this partition here, then say what was found.
     Read(PartitionId, Part),
     /// Send the part to this node. It does not send it on.
@@ -42,13 +43,13 @@ pub enum ReadStep {
     /// Wait until the catalog or the replicas have changed, or a moment has passed.
     Wait,
     /// Answer the client.
-    Done(Result<Reply, ApiError>),
+    Done(Result<T, ApiError>),
 }
 
 /// A read on its way.
-pub struct ReadRoute {
+pub struct ReadRoute<R = ReadCommand> {
     /// `None` once it is answered.
-    command: Option<ReadCommand>,
+    command: Option<R>,
     search: Search,
     /// Whether the part that is under way must be read at the leader.
     consistent: bool,
@@ -58,10 +59,10 @@ pub struct ReadRoute {
     deadline: Duration,
 }
 
-impl ReadRoute {
+impl<R: Reading> ReadRoute<R> {
     /// A read that is given up at `deadline`, on a clock that never goes back: time since an origin of
     /// the caller's choice.
-    pub fn new(command: ReadCommand, deadline: Duration) -> Self {
+    pub fn new(command: R, deadline: Duration) -> Self {
         Self {
             command: Some(command),
             search: Search::default(),
@@ -75,7 +76,12 @@ impl ReadRoute {
     /// What to do now. After [`ReadStep::Read`] comes [`found`](Self::found) or
     /// [`not_here`](Self::not_here), after [`ReadStep::Forward`] [`answered`](Self::answered) or
     /// [`lost`](Self::lost).
-    pub fn next(&mut self, catalog: &Catalog, leaders: &dyn Leaders, now: Duration) -> ReadStep {
+    pub fn next(
+        &mut self,
+        catalog: &Catalog,
+        leaders: &dyn Leaders,
+        now: Duration,
+    ) -> ReadStep<R::Output> {
         if std::mem::take(&mut self.must_wait) {
             self.search.waited();
             return ReadStep::Wait;
@@ -109,7 +115,7 @@ impl ReadRoute {
         ReadStep::Forward { node, part, remaining: self.deadline.saturating_sub(now) }
     }
 
-    fn answer(&mut self, error: Option<ApiError>) -> ReadStep {
+    fn answer(&mut self, error: Option<ApiError>) -> ReadStep<R::Output> {
         ReadStep::Done(match (self.command.take(), error) {
             (Some(command), None) => command.reply(),
             (Some(command), Some(error)) => command.give_up(error),
@@ -138,10 +144,7 @@ impl ReadRoute {
 
     /// The part cannot be read. A batch goes on after one that is throttled: others may be of another table or partition.
     pub fn failed(&mut self, error: ApiError) {
-        if let Some(ReadCommand::BatchGetItem(batch)) = &mut self.command
-            && error.is_throttled()
-            && batch.skip()
-        {
+        if error.is_throttled() && self.command.as_mut().is_some_and(R::skip) {
             self.search.put_off();
             self.search.waited();
         } else {
@@ -161,7 +164,7 @@ impl ReadRoute {
 
     /// Bytes of what was found so far.
     pub fn held(&self) -> usize {
-        self.command.as_ref().map_or(0, ReadCommand::held)
+        self.command.as_ref().map_or(0, R::held)
     }
 
     /// No more is to be read: the answer is what was found, or this error.

@@ -32,6 +32,7 @@ use std::time::Duration;
 use stator_archive::Scratch;
 use stator_catalog::Catalog;
 use stator_coordinator::archive::ArchiveSettings;
+use stator_coordinator::transactions::TransactionSettings;
 use stator_coordinator::{Settings, Shared, leader_of};
 use stator_model::{NodeId, PartitionId, ReplicaId, STREAM_KEPT_MILLIS, StartNumber};
 use stator_operation::transfer::SHORTEST_PERIOD;
@@ -69,6 +70,7 @@ const SETTINGS: Settings = Settings {
     looked_at_once: 2_000,
     many_records: 1_000,
     archive: ArchiveSettings::SERVER,
+    transactions: TransactionSettings::SERVER,
     shortest_export: SHORTEST_PERIOD,
 };
 /// The shortest period of an incremental export in `dev`: no test waits for 15 minutes.

@@ -87,6 +87,6 @@ async fn delete(node: &Node, table: &str, keys: &[Value]) -> Result<(), ApiError
 async fn ask(node: &Node, operation: Operation, body: &Value) -> Result<Answer, ApiError> {
     let body = body.to_string().into_bytes();
     let request = Request::parse(operation, &body)?;
-    let reply = node.call(request, Sent { operation, body: &body }).await?;
+    let reply = node.call(request, Sent::new(operation, &body)).await?;
     serde_json::from_slice(&reply.to_body()).map_err(|_| ApiError::internal())
 }

@@ -15,6 +15,7 @@ use bytes::Bytes;
 use futures_util::future::select;
 use stator_archive::{Bucket, BucketError, Scratch};
 use stator_coordinator::archive::ArchiveSettings;
+use stator_coordinator::transactions::TransactionSettings;
 use stator_coordinator::{Calls, Environment, Lost, Noted, Question, Settings, Shared, within};
 use stator_model::{
     DEFAULT_STORE, NodeId, ObjectStore, PartitionId, StartNumber, TableId, Timestamp, UnixMillis,
@@ -42,6 +43,7 @@ pub const SETTINGS: Settings = Settings {
     // As long as there is anything to do, there may be more.
     many_records: 1,
     archive: ArchiveSettings::SERVER,
+    transactions: TransactionSettings::SERVER,
 };
 
 /// What another node is asked for.
@@ -374,6 +376,8 @@ impl Environment for Surroundings {
                 inner.traces.statements.push(Statement::Problem(format!("{what:?}")));
             }
             Noted::IndexFed(_)
+            | Noted::Conflict
+            | Noted::AttemptCancelled
             | Noted::JobWaits { .. }
             | Noted::Split { .. }
             | Noted::IndexRebuilt { .. }

@@ -9,7 +9,7 @@ use stator_coordinator::items::Sent;
 use stator_coordinator::operators::{self, Order};
 use stator_coordinator::{
     Environment as _, Question, expiry, held, indexes, items, loads, serve, splits, tables,
-    throughput, upkeep,
+    throughput, transactions, upkeep,
 };
 use stator_model::{Expiry, NodeId, PartitionId, TableId};
 use stator_operation::feed::Feed;
@@ -42,7 +42,7 @@ async fn answer(
     request: Request,
     (operation, body): (Operation, Vec<u8>),
 ) -> Result<Reply, ApiError> {
-    let (here, sent) = (&*here, Sent { operation, body: &body });
+    let (here, sent) = (&*here, Sent::new(operation, &body));
     match request {
         Request::Items(request) => {
             let work = items::check(here, request, sent).await?;
@@ -69,6 +69,12 @@ fn table_of(work: &ItemWork) -> Option<TableId> {
         ItemWork::Write(command) => Some(command.table()),
         ItemWork::Batch(batch) => batch.commands().next().map(|command| command.table()),
         ItemWork::Read(command) => command.next().map(|part| part.table),
+        ItemWork::TransactWrite(transaction) => {
+            transaction.items().next().map(|(table, _)| table.id)
+        }
+        ItemWork::TransactGet(transaction) => {
+            transaction.first_looks(false).next().map(|part| part.table)
+        }
     }
 }
 
@@ -109,6 +115,7 @@ async fn serve(here: Arc<Surroundings>, from: NodeId, question: Question, bytes:
         Question::Catalog => serve::catalog(here).await,
         Question::Units => throughput::answer(here, from, &bytes),
         Question::Archive => archive::answer(here, &bytes).await,
+        Question::Transactions => transactions::answer(here, &bytes).await,
         Question::Held => held::answer(here, &bytes),
         Question::Loads => loads::answer(here, &bytes),
         Question::Feed => serve::feed(here, from, bytes).await.encode(),

@@ -1,16 +1,17 @@
 //! A record of the change log: what a write made of an item.
 //!
 //! ```text
-//! version 1 │ origin  │ flags  │ length of the old image │ old image │ new image
-//! 1 byte    │ 2 bytes │ 1 byte │ 4 bytes                 │ attributes each, in the form of `stator_model::binary`
+//! version 1 │ origin  │ flags  │ length of the old image │ oldest intent │ commit   │ old image │ new image
+//! 1 byte    │ 2 bytes │ 1 byte │ 4 bytes                 │ 8 bytes       │ 25 bytes │ attributes each, as in `stator_model::binary`
 //! ```
 //!
-//! Integers are big endian. Flags: 1 there is an old image, 2 there is a new one, 4 the write was the service's own. When it
+//! Integers are big endian. Flags: 1 there is an old image, 2 there is a new one, 4 the write was the service's own,
+//! 8 there is an oldest intent, 16 there is a commit: its attempt, its timestamp and how many items it changed. When the write
 //! was made its [key](crate::keys) says. An image is the whole item or, where no stream or index needs more, its key.
 
 use bytes::Bytes;
-use stator_model::ItemView;
 use stator_model::binary::BinaryItem;
+use stator_model::{AttemptId, Commit, ItemView, Timestamp};
 
 use crate::Value;
 use crate::item::RegionId;
@@ -21,7 +22,9 @@ const VERSION: u8 = 1;
 const OLD: u8 = 1;
 const NEW: u8 = 2;
 const SERVICE: u8 = 4;
-/// Bytes before the images.
+const INTENT: u8 = 8;
+const COMMIT: u8 = 16;
+/// Bytes that every record begins with.
 const HEADER_BYTES: usize = 8;
 
 /// A record. Without an old image the item was not there before; without a new one it is gone.
@@ -31,25 +34,52 @@ pub struct ChangeRecord {
     pub origin: RegionId,
     /// Whether no client asked for it: the item had expired.
     pub by_service: bool,
+    /// What it has to do with transactions.
+    pub transactions: Transactions,
     /// The item before.
     pub old: Option<BinaryItem>,
     /// The item after.
     pub new: Option<BinaryItem>,
 }
 
+/// What a record says of transactions.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Transactions {
+    /// When the oldest intent was prepared that may still write, if there is one. No later record counts before that.
+    pub oldest_intent: Option<Timestamp>,
+    /// The transaction that made the write, if one did. The write counts at its timestamp, which is before the record's own.
+    pub commit: Option<Commit>,
+}
+
 /// The stored form of a write that was made here.
-pub fn encode(by_service: bool, old: Option<&dyn ItemView>, new: Option<&dyn ItemView>) -> Vec<u8> {
+pub fn encode(
+    by_service: bool,
+    Transactions { oldest_intent, commit }: Transactions,
+    old: Option<&dyn ItemView>,
+    new: Option<&dyn ItemView>,
+) -> Vec<u8> {
     let size = |image: Option<&dyn ItemView>| image.map_or(0, |it| it.size().0 as usize + 32);
     let mut out = Vec::with_capacity(HEADER_BYTES + size(old) + size(new));
     let flag = |is_set: bool, flag: u8| if is_set { flag } else { 0 };
     out.push(VERSION);
     out.extend_from_slice(&RegionId::default().0.to_be_bytes());
-    out.push(flag(old.is_some(), OLD) | flag(new.is_some(), NEW) | flag(by_service, SERVICE));
+    let images = flag(old.is_some(), OLD) | flag(new.is_some(), NEW);
+    let transactions = flag(oldest_intent.is_some(), INTENT) | flag(commit.is_some(), COMMIT);
+    out.push(images | flag(by_service, SERVICE) | transactions);
     out.extend_from_slice(&[0; 4]);
+    if let Some(prepared) = oldest_intent {
+        out.extend_from_slice(&prepared.bits().to_be_bytes());
+    }
+    if let Some(Commit { attempt, at, writes }) = commit {
+        out.extend_from_slice(&attempt.0);
+        out.extend_from_slice(&at.bits().to_be_bytes());
+        out.push(writes);
+    }
+    let start = out.len();
     if let Some(old) = old {
         old.put_binary(&mut out);
     }
-    let length = u32::try_from(out.len() - HEADER_BYTES).expect("an item has 400 KB");
+    let length = u32::try_from(out.len() - start).expect("an item has 400 KB");
     if let Some(place) = out.get_mut(HEADER_BYTES - 4..HEADER_BYTES) {
         place.copy_from_slice(&length.to_be_bytes());
     }
@@ -79,9 +109,11 @@ impl ChangeRecord {
         let flags = reader.byte()?;
         let old_bytes = u32::from_be_bytes(reader.array()?) as usize;
         let malformed = reader.malformed_at(HEADER_BYTES, Problem::Field);
-        if flags & !(OLD | NEW | SERVICE) != 0 || flags & (OLD | NEW) == 0 {
+        if flags & !(OLD | NEW | SERVICE | INTENT | COMMIT) != 0 || flags & (OLD | NEW) == 0 {
             return Err(malformed);
         }
+        let oldest_intent = (flags & INTENT != 0).then(|| timestamp(&mut reader)).transpose()?;
+        let commit = (flags & COMMIT != 0).then(|| commit(&mut reader)).transpose()?;
         let images = Bytes::copy_from_slice(reader.rest());
         if old_bytes > images.len() || (flags & OLD == 0) != (old_bytes == 0) {
             return Err(malformed);
@@ -97,10 +129,23 @@ impl ChangeRecord {
         Ok(Self {
             origin,
             by_service: flags & SERVICE != 0,
+            transactions: Transactions { oldest_intent, commit },
             old: image(OLD, images.slice(..old_bytes))?,
             new: image(NEW, new)?,
         })
     }
+}
+
+fn timestamp(reader: &mut Reader<'_>) -> Result<Timestamp, Malformed> {
+    reader.array().map(|bits| Timestamp::from_bits(u64::from_be_bytes(bits)))
+}
+
+fn commit(reader: &mut Reader<'_>) -> Result<Commit, Malformed> {
+    Ok(Commit {
+        attempt: AttemptId(reader.array()?),
+        at: timestamp(reader)?,
+        writes: reader.byte()?,
+    })
 }
 
 #[cfg(test)]
@@ -119,9 +164,9 @@ mod tests {
         let (old, new) = (item("a"), item("bc"));
         let modified =
             [1, 0, 0, 3, 0, 0, 0, 6, 1, 1, b'k', 1, 1, b'a', 1, 1, b'k', 1, 2, b'b', b'c'];
-        assert_eq!(encode(false, Some(&old), Some(&new)), modified);
+        assert_eq!(encode(false, Transactions::default(), Some(&old), Some(&new)), modified);
         let removed = [1, 0, 0, 5, 0, 0, 0, 6, 1, 1, b'k', 1, 1, b'a'];
-        assert_eq!(encode(true, Some(&old), None), removed);
+        assert_eq!(encode(true, Transactions::default(), Some(&old), None), removed);
         let image = |item: &Item| {
             let mut bytes = Vec::new();
             item.put_binary(&mut bytes);
@@ -134,13 +179,29 @@ mod tests {
     }
 
     #[test]
+    fn what_is_said_of_transactions_comes_before_the_images() {
+        let commit = Commit { attempt: AttemptId([9; 16]), at: Timestamp::from_bits(6), writes: 3 };
+        let transactions =
+            Transactions { oldest_intent: Some(Timestamp::from_bits(5)), commit: Some(commit) };
+        let bytes = [
+            &[1, 0, 0, 25, 0, 0, 0, 6, 0, 0, 0, 0, 0, 0, 0, 5][..],
+            &[9; 16],
+            &[0, 0, 0, 0, 0, 0, 0, 6, 3, 1, 1, b'k', 1, 1, b'a'],
+        ]
+        .concat();
+        assert_eq!(encode(false, transactions, Some(&item("a")), None), bytes);
+        let read = ChangeRecord::decode(&bytes.as_slice().into()).expect("a record");
+        assert_eq!((read.transactions, read.old.is_some()), (transactions, true));
+    }
+
+    #[test]
     fn what_is_no_record_is_refused() {
-        let whole = encode(false, Some(&item("a")), Some(&item("b")));
+        let whole = encode(false, Transactions::default(), Some(&item("a")), Some(&item("b")));
         for length in 0..whole.len() {
             let cut = whole.get(..length).expect("shorter");
             assert!(ChangeRecord::decode(&cut.into()).is_err(), "{length} bytes");
         }
-        for (at, byte) in [(0, 9), (3, 0), (3, 1), (3, 2), (3, 8), (7, 200)] {
+        for (at, byte) in [(0, 9), (3, 0), (3, 1), (3, 2), (3, 8), (3, 35), (7, 200)] {
             let mut wrong = whole.clone();
             wrong[at] = byte;
             assert!(ChangeRecord::decode(&wrong.as_slice().into()).is_err(), "{byte} at {at}");

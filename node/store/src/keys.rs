@@ -15,6 +15,7 @@
 //! 8 job state          │ partition id │ name
 //! 9 catalog record     │ the catalog's own key
 //! 10 shard that ended  │ partition id │ when it started
+//! 12 intent            │ hash64 │ partition key │ sort key │ attempt, 16 bytes
 //! ```
 //!
 //! Ids, timestamps and expiries (seconds) are 8 bytes, big endian. No two writes of a partition have one timestamp. `hash64 │ partition key │ sort key` is a
@@ -25,7 +26,7 @@
 //! Keys are on disk: kinds and layouts never change, and a reserved kind means nothing else.
 
 use bytes::Bytes;
-use stator_model::{Expiry, KeyRange, Location, PartitionId, Timestamp};
+use stator_model::{AttemptId, Expiry, KeyRange, Location, PartitionId, Timestamp};
 
 use crate::record::{Malformed, Problem, Reader};
 
@@ -57,6 +58,8 @@ pub enum KeyKind {
     CatalogRecord = 9,
     /// A shard of a stream that has ended.
     Shard = 10,
+    /// What a transaction holds of an item. 11 is reserved for tombstones.
+    Intent = 12,
 }
 
 /// A key, taken apart.
@@ -84,6 +87,8 @@ pub enum Key {
     CatalogRecord(Bytes),
     /// The shard that started then, and has ended.
     Shard(PartitionId, Timestamp),
+    /// What this attempt holds of the item that lies here.
+    Intent(Location, AttemptId),
 }
 
 impl Key {
@@ -137,6 +142,9 @@ impl Key {
             }
             kind if kind == KeyKind::CatalogRecord as u8 => {
                 Ok(Self::CatalogRecord(Bytes::copy_from_slice(reader.rest())))
+            }
+            kind if kind == KeyKind::Intent as u8 => {
+                intent(key).map(|(location, attempt)| Self::Intent(location, attempt))
             }
             kind => Err(reader.malformed_at(0, Problem::Tag(kind))),
         }
@@ -244,8 +252,29 @@ pub fn expiry_entry(key: &[u8]) -> Result<(Expiry, Location), Malformed> {
         | Key::Cursor(..)
         | Key::JobState(..)
         | Key::CatalogRecord(_)
+        | Key::Intent(..)
         | Key::Shard(..) => Err(another(key)),
     }
+}
+
+/// The key of what an attempt holds of the item at `location`.
+pub fn intent_key(location: &Location, attempt: AttemptId) -> Vec<u8> {
+    [&[KeyKind::Intent as u8], location.as_bytes(), &attempt.0].concat()
+}
+
+/// Keys among which are those of all intents in a range. Others are, too: a border may lie inside of a key.
+pub fn intent_bounds(range: &KeyRange) -> (Vec<u8>, Vec<u8>) {
+    (behind(KeyKind::Intent, &range.start), vec![KeyKind::Intent as u8 + 1])
+}
+
+/// What the key of an intent says.
+///
+/// # Errors
+/// If it is the key of something else.
+pub fn intent(key: &[u8]) -> Result<(Location, AttemptId), Malformed> {
+    let parts = key.strip_prefix(&[KeyKind::Intent as u8]).and_then(<[u8]>::split_last_chunk);
+    let (location, attempt) = parts.ok_or_else(|| another(key))?;
+    Ok((Location::from_bytes(Bytes::copy_from_slice(location)), AttemptId(*attempt)))
 }
 
 /// The key of a partition's counter of this name.
@@ -296,6 +325,7 @@ pub fn timestamp_in(key: &[u8]) -> Result<Timestamp, Malformed> {
         | Key::ExpiryEntry(..)
         | Key::Cursor(..)
         | Key::JobState(..)
+        | Key::Intent(..)
         | Key::CatalogRecord(_) => Err(another(key)),
     }
 }

@@ -20,6 +20,7 @@ pub mod cursor;
 pub mod disk;
 pub mod engine;
 pub mod error;
+pub mod intent;
 pub mod item;
 pub mod journal;
 pub mod keys;

@@ -30,10 +30,15 @@ pub fn own_entries<'a>(
         view.scan(tablet, Bound::Included(&*start.max(from.clone())), Bound::Excluded(&end))
     });
     let range = range.clone();
-    // Entries of the order of expiry lie mixed.
-    let is_own = move |key: &[u8]| {
-        key.first() != Some(&(KeyKind::ExpiryEntry as u8))
-            || keys::expiry_entry(key).is_ok_and(|(_, location)| range.contains(&location))
+    // Entries of the order of expiry lie mixed, and so may intents.
+    let is_own = move |key: &[u8]| match key.first() {
+        Some(&kind) if kind == KeyKind::ExpiryEntry as u8 => {
+            keys::expiry_entry(key).is_ok_and(|(_, location)| range.contains(&location))
+        }
+        Some(&kind) if kind == KeyKind::Intent as u8 => {
+            keys::intent(key).is_ok_and(|(location, _)| range.contains(&location))
+        }
+        Some(_) | None => true,
     };
     let parts = parts.filter(move |entry| entry.as_ref().map_or(true, |(key, _)| is_own(key)));
     all.into_iter().flatten().chain(parts)
@@ -61,6 +66,7 @@ fn stretches(partition: PartitionId, range: &KeyRange) -> Vec<Stretch> {
         named(KeyKind::Cursor),
         named(KeyKind::JobState),
         named(KeyKind::Shard),
+        keys::intent_bounds(range),
     ]
 }
 

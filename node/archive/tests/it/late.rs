@@ -58,7 +58,8 @@ fn a_part_that_is_refused_is_put_again_with_the_same_bytes() {
         let mut base = archive.base(&table, Bytes::new());
         base.push(&Location::from_bytes(Bytes::from_static(b"key")), Bytes::from_static(b"item"));
         // The data key is refused once, too.
-        assert!((0..3).any(|_| done(base.put_part(None, Timestamp::from_bits(5))).is_ok()));
+        let at = Timestamp::from_bits(5);
+        assert!((0..3).any(|_| done(base.put_part(None, (at, at))).is_ok()));
 
         let puts = bucket.puts.lock().unwrap();
         let (_, part) = puts.iter().find(|(name, _)| name.contains("/parts/")).unwrap();

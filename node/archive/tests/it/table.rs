@@ -177,7 +177,7 @@ impl Table {
             let mut base = self.archive.base(&self.name, self.partitions[at].range.start.clone());
             for (items, end, at) in parts {
                 items.iter().for_each(|(location, item)| base.push(location, item.bytes().clone()));
-                done(base.put_part(end, at)).unwrap();
+                done(base.put_part(end, (at, at))).unwrap();
             }
             done(base.finish()).unwrap();
         }

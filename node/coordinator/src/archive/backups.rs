@@ -223,12 +223,12 @@ async fn copy(
     while let Some(items) = walk.next().await? {
         for (location, item) in items {
             if base.is_full() {
-                base.put_part(Some(Bytes::copy_from_slice(location.as_bytes())), at).await?;
+                base.put_part(Some(Bytes::copy_from_slice(location.as_bytes())), (at, at)).await?;
             }
             base.push(&location, item.bytes().clone());
         }
     }
-    base.put_part(None, at).await?;
+    base.put_part(None, (at, at)).await?;
     base.finish().await
 }
 

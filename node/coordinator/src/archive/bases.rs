@@ -60,7 +60,9 @@ async fn renew_if_due(
     checked: &mut u64,
 ) -> Result<(), Error> {
     let (table, handle) = partition;
-    let found = look(here, partition, |it| Ok(it.progress.map(|progress| (progress, it.base))));
+    // A transaction that is not finished may count before the log begins.
+    let has_begun = |it: &Source<'_>| it.progress.filter(|progress| progress.opened <= it.closed);
+    let found = look(here, partition, |it| Ok(has_begun(it).map(|progress| (progress, it.base))));
     let Some((progress, base)) = found.flatten() else { return Ok(()) };
     // Packs say so if there is none.
     let Ok(store) = store(here, DEFAULT_STORE) else { return Ok(()) };
@@ -113,15 +115,19 @@ async fn upload_base(
                 !writer.is_full()
             };
             let next = source.items(&from, take)?;
-            Ok(Some((next, source.range().end.clone(), source.highest())))
+            Ok(Some((next, source.range().end.clone(), source.closed, source.highest())))
         });
         let Some(part) = part else { return Ok(false) };
-        let Some((next, end, at)) = part else { break };
+        let Some((next, end, closed, at)) = part else { break };
         here.step().await;
-        let at =
-            if planted!(PartDatedLater) { at.max(Timestamp::before(agreed(here))) } else { at };
+        let now = || Timestamp::before(agreed(here));
+        let (closed, at) = if planted!(PartDatedLater) {
+            (closed.max(now()), at.max(now()))
+        } else {
+            (closed, at)
+        };
         let end = next.clone().or(end);
-        while let Err(error) = writer.put_part(end.clone(), at).await {
+        while let Err(error) = writer.put_part(end.clone(), (closed, at)).await {
             // Hours of work are not given up for that.
             failed(here, table, &mut upload.state().bases_fail, error.to_string());
             backoff.wait(here).await;

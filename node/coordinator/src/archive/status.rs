@@ -12,7 +12,7 @@ use stator_replica::archive::Source;
 
 use super::agreed;
 use super::packs::{Led, look};
-use crate::here::may_read;
+use crate::transactions::settle;
 use crate::{Environment, Question};
 
 const VERSION: u8 = 1;
@@ -31,7 +31,7 @@ pub(super) struct Ask {
     /// To close and upload up to this timestamp.
     #[prost(fixed64, tag = "2")]
     wanted: u64,
-    /// To answer only with a proof that they lead: their highest timestamps are then above all that was acknowledged.
+    /// To answer only with a proof that they lead, and with all transactions finished that have committed: their highest timestamps are then above all that was acknowledged.
     #[prost(bool, tag = "3")]
     proven: bool,
     /// To look whether the archive can restore their ranges, and to make new bases if not.
@@ -205,9 +205,9 @@ async fn answer_here(here: &impl Environment, ask: &Ask) -> Answer {
     };
     let mut proofs = Vec::new();
     for handle in &led.partitions {
-        proofs.push(async move {
-            !ask.proven || may_read(here, handle, true, here.now() + PATIENCE / 2).await
-        });
+        proofs.push(
+            async move { !ask.proven || settle(here, handle, here.now() + PATIENCE / 2).await },
+        );
     }
     let proven =
         led.partitions.iter().zip(here.all(proofs).await).filter(|(_, is_proven)| *is_proven);

@@ -5,12 +5,13 @@ use std::sync::Arc;
 use bytes::Bytes;
 use prost::Message;
 use stator_model::binary::BinaryItem;
-use stator_model::{NodeId, SharedItem};
+use stator_model::{NodeId, SharedItem, Timestamp};
 use stator_protocol::ApiError;
 
 use super::refusal::{self, RefusalMessage};
 use super::{Error, open, seal};
 use crate::capacity::{CapacityUnits, Consumed};
+use crate::transaction::Held;
 use crate::{ItemCommand, Written};
 
 /// What came of a command at another node.
@@ -67,6 +68,11 @@ struct WrittenMessage {
     collection_bytes: Option<u64>,
     #[prost(message, repeated, tag = "5")]
     global: Vec<ArmMessage>,
+    /// Of a prepare: the raw timestamp of its intent, and whether that changes the item.
+    #[prost(fixed64, optional, tag = "6")]
+    prepared: Option<u64>,
+    #[prost(bool, tag = "7")]
+    writes: bool,
 }
 
 /// What was taken of an index.
@@ -127,6 +133,8 @@ fn written_message(written: &Written) -> WrittenMessage {
     WrittenMessage {
         attributes: written.attributes.as_ref().map(bytes),
         halves: table.halves(),
+        prepared: written.held.map(|held| held.prepared.bits()),
+        writes: written.held.is_some_and(|held| held.writes),
         local: local.iter().map(arm).collect(),
         global: global.iter().map(arm).collect(),
         collection_bytes: written.collection.as_ref().map(|collection| collection.bytes()),
@@ -138,6 +146,11 @@ fn written(message: WrittenMessage, command: &ItemCommand) -> Result<Written, Er
     if message.attributes.is_some() && !command.returns_attributes() {
         return Err(Error::Field("attributes"));
     }
+    if message.prepared.is_some() != matches!(command, ItemCommand::Prepare(_)) {
+        return Err(Error::Field("intent"));
+    }
+    let held = |bits| Held { prepared: Timestamp::from_bits(bits), writes: message.writes };
+    let held = message.prepared.map(held);
     let attributes = message.attributes.map(BinaryItem::parse).transpose();
     let attributes =
         attributes.map_err(|source| Error::Attributes { field: "attributes", source })?;
@@ -166,6 +179,7 @@ fn written(message: WrittenMessage, command: &ItemCommand) -> Result<Written, Er
         consumed,
         charge: command.charge().clone(),
         collection,
+        held,
     })
 }
 

@@ -13,8 +13,10 @@ use stator_model::{
     binary,
 };
 
+use super::transaction::{FinishMessage, PrepareMessage, RowMessage};
 use super::{Error, table_id};
 use crate::condition::Precondition;
+use crate::delete_item::DeleteItem;
 use crate::expire_item::ExpireItem;
 use crate::local_index::LocalIndexes;
 use crate::options::{ReturnItemCollectionMetrics, ReturnValues};
@@ -45,8 +47,11 @@ pub(super) struct WriteMessage {
     /// Whether the client wants to see the item for which the condition does not hold.
     #[prost(bool, tag = "8")]
     shows_item: bool,
-    #[prost(oneof = "Kind", tags = "9, 10, 11, 12")]
+    #[prost(oneof = "Kind", tags = "9, 10, 11, 12, 13, 14, 15")]
     kind: Option<Kind>,
+    /// The command is an action of a transaction, and is prepared.
+    #[prost(message, optional, tag = "16")]
+    prepare: Option<PrepareMessage>,
 }
 
 #[derive(Clone, PartialEq, prost::Oneof)]
@@ -59,6 +64,12 @@ enum Kind {
     Delete(DeleteMessage),
     #[prost(message, tag = "12")]
     Expire(ExpireMessage),
+    #[prost(message, tag = "13")]
+    Check(DeleteMessage),
+    #[prost(message, tag = "14")]
+    Finish(FinishMessage),
+    #[prost(message, boxed, tag = "15")]
+    Row(Box<RowMessage>),
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -107,8 +118,18 @@ struct ExpireMessage {
 pub(super) fn message(command: &ItemCommand) -> WriteMessage {
     let mut writer = Writer::default();
     let charge = command.charge();
-    let condition = command.condition().map(|condition| writer.condition(condition));
+    let condition = command.condition().filter(|_| !matches!(command, ItemCommand::Prepare(_)));
+    let condition = condition.map(|condition| writer.condition(condition));
+    let delete = |delete: &DeleteItem| DeleteMessage {
+        location: Bytes::copy_from_slice(delete.location.as_bytes()),
+        return_old: delete.return_old,
+    };
     let kind = match command {
+        ItemCommand::Prepare(prepare) => {
+            return WriteMessage { prepare: Some(prepare.into()), ..message(prepare.action()) };
+        }
+        ItemCommand::Finish(finish) => Kind::Finish(finish.into()),
+        ItemCommand::Row(row) => Kind::Row(Box::new(row.as_ref().into())),
         ItemCommand::Put(put) => Kind::Put(PutMessage {
             item: put.item.bytes().clone(),
             return_old: put.return_old,
@@ -123,10 +144,8 @@ pub(super) fn message(command: &ItemCommand) -> WriteMessage {
             },
             return_values: return_values_number(update.return_values),
         }),
-        ItemCommand::Delete(delete) => Kind::Delete(DeleteMessage {
-            location: Bytes::copy_from_slice(delete.location.as_bytes()),
-            return_old: delete.return_old,
-        }),
+        ItemCommand::Delete(it) => Kind::Delete(delete(it)),
+        ItemCommand::Check(it) => Kind::Check(delete(it)),
         ItemCommand::Expire(expire) => Kind::Expire(ExpireMessage {
             location: Bytes::copy_from_slice(expire.location.as_bytes()),
             entry: expire.entry.0,
@@ -142,7 +161,15 @@ pub(super) fn message(command: &ItemCommand) -> WriteMessage {
         condition,
         shows_item: command.precondition().is_some_and(Precondition::shows_item),
         kind: Some(kind),
+        prepare: None,
     }
+}
+
+/// What a command asks for, without what depends on its table's description and without what its answer is to show. Rows of
+/// transactions keep a hash of it: these bytes must stay the same in later versions.
+pub(crate) fn meaning(command: &ItemCommand) -> Vec<u8> {
+    let (table, metrics) = (Bytes::new(), false);
+    WriteMessage { table, version: 0, capacity: 0, metrics, ..message(command) }.encode_to_vec()
 }
 
 fn attributes(attributes: &AttributeMap) -> Bytes {
@@ -157,6 +184,9 @@ pub(super) fn command(message: WriteMessage, catalog: &Catalog) -> Result<ItemCo
     let version = DescriptionVersion::new(message.version);
     let table = catalog.table(&id).filter(|table| table.version == version);
     let table = table.ok_or(Error::Stale(id))?;
+    if let Some(Kind::Row(row)) = message.kind {
+        return row.command(table);
+    }
     let reader = Reader::new(message.shared.ok_or(Error::Field("shared"))?)?;
     let condition = message.condition.map(|program| reader.condition(&program)).transpose()?;
     let parts = Parts {
@@ -169,14 +199,21 @@ pub(super) fn command(message: WriteMessage, catalog: &Catalog) -> Result<ItemCo
             ReturnItemCollectionMetrics::None
         },
     };
-    match message.kind.ok_or(Error::Field("kind"))? {
-        Kind::Put(put) => parts.put(put, table),
-        Kind::Update(update) => parts.update(update, &reader, table),
-        Kind::Delete(delete) => parts.delete(&delete, table),
+    let command = match message.kind.ok_or(Error::Field("kind"))? {
+        Kind::Put(put) => parts.put(put, table)?,
+        Kind::Update(update) => parts.update(update, &reader, table)?,
+        Kind::Delete(delete) => ItemCommand::Delete(parts.delete(&delete, table)?),
+        Kind::Check(check) => ItemCommand::Check(parts.delete(&check, table)?),
+        Kind::Finish(finish) => finish.command(table)?,
+        Kind::Row(_) => return Err(Error::Field("kind")),
         Kind::Expire(ExpireMessage { location, entry }) => {
             let location = location_of(&location, table)?;
-            Ok(ItemCommand::Expire(ExpireItem::new(table, location, Expiry(entry))))
+            ItemCommand::Expire(ExpireItem::new(table, location, Expiry(entry)))
         }
+    };
+    match message.prepare {
+        Some(prepare) => prepare.command(command),
+        None => Ok(command),
     }
 }
 
@@ -237,7 +274,7 @@ impl Parts {
         self,
         delete: &DeleteMessage,
         table: &Arc<TableDescription>,
-    ) -> Result<ItemCommand, Error> {
+    ) -> Result<DeleteItem, Error> {
         let location = location_of(&delete.location, table)?;
         let key = table.key_schema.key_at(&location).ok_or(Error::Field("location"))?;
         let input = delete_item::Input {
@@ -248,12 +285,12 @@ impl Parts {
             return_capacity: self.capacity,
             return_metrics: self.metrics,
         };
-        Ok(ItemCommand::Delete(input.validate(table)?))
+        Ok(input.validate(table)?)
     }
 }
 
 /// A location at which an item of this table can lie: its key is one, and has the hash that it says.
-fn location_of(bytes: &Bytes, table: &TableDescription) -> Result<Location, Error> {
+pub(super) fn location_of(bytes: &Bytes, table: &TableDescription) -> Result<Location, Error> {
     let location = Location::from_bytes(bytes.clone());
     let key = table.key_schema.key_at(&location).ok_or(Error::Field("location"))?;
     let own = keys::of_parameter(&key, &table.key_schema)?.location(&table.hash_secret);
@@ -308,8 +345,7 @@ const fn return_values(number: u32) -> Result<ReturnValues, Error> {
 impl ItemCommand {
     /// Whether it may take long to evaluate for a large item.
     pub fn asks_much(&self) -> bool {
-        let has_many_changes =
-            matches!(self, Self::Update(update) if update_item::has_many_changes(&update.update));
+        let has_many_changes = matches!(self.action(), Self::Update(update) if update_item::has_many_changes(&update.update));
         has_many_changes || self.precondition().is_some_and(Precondition::asks_much)
     }
 
@@ -317,8 +353,9 @@ impl ItemCommand {
         match self {
             Self::Put(put) => Some(&put.precondition),
             Self::Update(update) => Some(&update.precondition),
-            Self::Delete(delete) => Some(&delete.precondition),
-            Self::Expire(_) => None,
+            Self::Delete(it) | Self::Check(it) => Some(&it.precondition),
+            Self::Prepare(prepare) => prepare.action().precondition(),
+            Self::Expire(_) | Self::Finish(_) | Self::Row(_) => None,
         }
     }
 
@@ -337,7 +374,8 @@ impl ItemCommand {
             Self::Put(put) => put.return_old,
             Self::Update(update) => update.return_values != ReturnValues::None,
             Self::Delete(delete) => delete.return_old,
-            Self::Expire(_) => true,
+            Self::Expire(_) | Self::Row(_) => true,
+            Self::Check(_) | Self::Prepare(_) | Self::Finish(_) => false,
         }
     }
 }

@@ -114,6 +114,8 @@ impl Operation {
             | Self::BatchGetItem
             | Self::Query
             | Self::Scan
+            | Self::TransactWriteItems
+            | Self::TransactGetItems
             | Self::ListStreams
             | Self::DescribeStream
             | Self::GetShardIterator

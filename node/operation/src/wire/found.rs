@@ -5,15 +5,17 @@ use std::sync::Arc;
 use bytes::Bytes;
 use prost::Message;
 use stator_model::binary::BinaryItem;
-use stator_model::{KeyRange, NodeId, PartitionId, Shard, SharedItem, Timestamp, UnixMillis};
+use stator_model::{
+    ItemSize, KeyRange, NodeId, PartitionId, Shard, SharedItem, Timestamp, UnixMillis, planted,
+};
 use stator_protocol::ApiError;
 
-use super::part::{RangeMessage, range, range_message};
+use super::part::{RangeMessage, VersionMessage, range, range_message};
 use super::refusal::{self, RefusalMessage};
 use super::{Error, open, seal};
 use crate::read::{
     ChangeWalk, Changes, LoggedChange, Order, Part, PartContent, Place, Row, Rows, Shards, Source,
-    Walk,
+    Version, Versioned, Walk, Wanted,
 };
 
 /// What came of a part of a read at another node.
@@ -30,7 +32,7 @@ pub enum ReadAnswer {
 
 #[derive(Clone, PartialEq, Message)]
 struct AnswerMessage {
-    #[prost(oneof = "Kind", tags = "1, 2, 3, 4, 5, 6")]
+    #[prost(oneof = "Kind", tags = "1, 2, 3, 4, 5, 6, 7")]
     kind: Option<Kind>,
 }
 
@@ -48,6 +50,18 @@ enum Kind {
     Shards(ShardsMessage),
     #[prost(message, tag = "6")]
     Changes(ChangesMessage),
+    #[prost(message, tag = "7")]
+    Versioned(VersionedMessage),
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct VersionedMessage {
+    #[prost(message, optional, tag = "1")]
+    version: Option<VersionMessage>,
+    #[prost(uint32, tag = "2")]
+    size: u32,
+    #[prost(bytes = "bytes", optional, tag = "3")]
+    item: Option<Bytes>,
 }
 
 /// Timestamps are raw, here and below.
@@ -141,6 +155,11 @@ impl ReadAnswer {
             Self::Found(PartContent::Item(item)) => {
                 Kind::Item(ItemMessage { item: item.as_ref().map(bytes) })
             }
+            Self::Found(PartContent::Versioned(found)) => Kind::Versioned(VersionedMessage {
+                version: Some(found.version.into()),
+                size: found.size.0,
+                item: found.item.as_ref().map(bytes),
+            }),
             Self::Found(PartContent::Rows(rows)) => Kind::Rows(rows_message(rows)),
             Self::Found(PartContent::Shards(shards)) => Kind::Shards(shards_message(shards)),
             Self::Found(PartContent::Changes(changes)) => {
@@ -165,6 +184,9 @@ impl ReadAnswer {
                 let found = message.item.map(|bytes| item("item", bytes)).transpose()?;
                 Ok(Self::Found(PartContent::Item(found)))
             }
+            (Kind::Versioned(message), Place::Versioned(_, wanted)) => {
+                versioned(message, *wanted).map(|found| Self::Found(PartContent::Versioned(found)))
+            }
             (Kind::Rows(message), Place::Range(walk)) => {
                 rows(message, walk).map(|rows| Self::Found(PartContent::Rows(rows)))
             }
@@ -174,9 +196,14 @@ impl ReadAnswer {
             (Kind::Changes(message), Place::Changes(walk)) => {
                 changes(message, walk).map(|changes| Self::Found(PartContent::Changes(changes)))
             }
-            (Kind::Item(_) | Kind::Rows(_) | Kind::Shards(_) | Kind::Changes(_), _) => {
-                Err(Error::Field("answer"))
-            }
+            (
+                Kind::Item(_)
+                | Kind::Versioned(_)
+                | Kind::Rows(_)
+                | Kind::Shards(_)
+                | Kind::Changes(_),
+                _,
+            ) => Err(Error::Field("answer")),
             (Kind::NotServing(message), _) => Ok(Self::NotServing(message.leader.map(NodeId::new))),
             (Kind::Failed(message), _) => refusal::error(message, false).map(Self::Failed),
         }
@@ -193,6 +220,16 @@ fn item(field: &'static str, bytes: Bytes) -> Result<SharedItem, Error> {
     let item = BinaryItem::parse(bytes);
     let item = item.map_err(|source| Error::Attributes { field, source })?;
     Ok(Arc::new(item))
+}
+
+fn versioned(message: VersionedMessage, wanted: Wanted) -> Result<Versioned, Error> {
+    let version = message.version.ok_or(Error::Field("version"))?.into();
+    let is_due = wanted == Wanted::Item(version) && matches!(version, Version::Written(_));
+    if message.item.is_some() != is_due && !planted!(NoSecondLook) {
+        return Err(Error::Field("item"));
+    }
+    let item = message.item.map(|bytes| item("item", bytes)).transpose()?;
+    Ok(Versioned { version, size: ItemSize(message.size), item })
 }
 
 fn shards_message(shards: &Shards) -> ShardsMessage {

@@ -3,11 +3,15 @@
 use bytes::Bytes;
 use prost::Message;
 use stator_catalog::Catalog;
-use stator_model::{KeyRange, LocalIndexId, Location, PartitionId, TableDescription, Timestamp};
+use stator_model::{
+    KeyRange, LocalIndexId, Location, LogIndex, PartitionId, TableDescription, Timestamp,
+};
 
 use super::{Error, table_id};
 use crate::page::PAGE_BYTES;
-use crate::read::{ChangeWalk, IndexSource, Order, Part, Place, Room, Source, Walk};
+use crate::read::{
+    ChangeWalk, IndexSource, Order, Part, Place, Room, Source, Version, Walk, Wanted,
+};
 
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct PartMessage {
@@ -15,7 +19,7 @@ pub(super) struct PartMessage {
     table: Bytes,
     #[prost(bool, tag = "2")]
     consistent: bool,
-    #[prost(oneof = "PlaceMessage", tags = "3, 4, 5, 6")]
+    #[prost(oneof = "PlaceMessage", tags = "3, 4, 5, 6, 7")]
     place: Option<PlaceMessage>,
 }
 
@@ -31,6 +35,49 @@ enum PlaceMessage {
     Shards(u64),
     #[prost(message, tag = "6")]
     Changes(ChangeWalkMessage),
+    #[prost(message, tag = "7")]
+    Versioned(WantedMessage),
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct WantedMessage {
+    #[prost(bytes = "bytes", tag = "1")]
+    location: Bytes,
+    #[prost(bool, tag = "2")]
+    is_charged: bool,
+    /// The item is wanted if it has this version.
+    #[prost(message, optional, tag = "3")]
+    version: Option<VersionMessage>,
+}
+
+#[derive(Clone, Copy, PartialEq, Message)]
+pub(super) struct VersionMessage {
+    /// That of an item which is missing.
+    #[prost(uint64, optional, tag = "1")]
+    partition: Option<u64>,
+    /// The index of its log; else the raw stamp.
+    #[prost(fixed64, tag = "2")]
+    number: u64,
+}
+
+impl From<Version> for VersionMessage {
+    fn from(version: Version) -> Self {
+        match version {
+            Version::Written(stamp) => Self { partition: None, number: stamp.bits() },
+            Version::Missing(partition, index) => {
+                Self { partition: Some(partition.get()), number: index.get() }
+            }
+        }
+    }
+}
+
+impl From<VersionMessage> for Version {
+    fn from(VersionMessage { partition, number }: VersionMessage) -> Self {
+        match partition {
+            None => Self::Written(Timestamp::from_bits(number)),
+            Some(partition) => Self::Missing(PartitionId::new(partition), LogIndex::new(number)),
+        }
+    }
 }
 
 /// Timestamps are raw.
@@ -82,6 +129,14 @@ pub(super) struct RangeMessage {
 pub(super) fn message(part: &Part) -> PartMessage {
     let place = match &part.place {
         Place::Item(location) => PlaceMessage::Item(Bytes::copy_from_slice(location.as_bytes())),
+        Place::Versioned(location, wanted) => {
+            let (is_charged, version) = match *wanted {
+                Wanted::Version { is_charged } => (is_charged, None),
+                Wanted::Item(version) => (false, Some(version.into())),
+            };
+            let location = Bytes::copy_from_slice(location.as_bytes());
+            PlaceMessage::Versioned(WantedMessage { location, is_charged, version })
+        }
         Place::Range(walk) => PlaceMessage::Walk(walk_message(walk)),
         Place::Shards(partition) => PlaceMessage::Shards(partition.get()),
         Place::Changes(walk) => {
@@ -132,11 +187,16 @@ pub(super) fn range(message: RangeMessage) -> Result<KeyRange, Error> {
 pub(super) fn part(message: PartMessage, catalog: &Catalog) -> Result<Part, Error> {
     let id = table_id(&message.table)?;
     let table = catalog.table(&id).ok_or(Error::Stale(id))?;
+    let located = |bytes| {
+        let location = Location::from_bytes(bytes);
+        table.key_schema.key_at(&location).map(|_| location).ok_or(Error::Field("location"))
+    };
     let place = match message.place.ok_or(Error::Field("place"))? {
-        PlaceMessage::Item(location) => {
-            let location = Location::from_bytes(location);
-            table.key_schema.key_at(&location).ok_or(Error::Field("location"))?;
-            Place::Item(location)
+        PlaceMessage::Item(location) => Place::Item(located(location)?),
+        PlaceMessage::Versioned(WantedMessage { location, is_charged, version }) => {
+            let wanted =
+                version.map_or(Wanted::Version { is_charged }, |it| Wanted::Item(it.into()));
+            Place::Versioned(located(location)?, wanted)
         }
         PlaceMessage::Walk(message) => Place::Range(walk(message, table)?),
         PlaceMessage::Shards(partition) => Place::Shards(PartitionId::new(partition)),

@@ -24,7 +24,7 @@ pub(super) struct RefusalMessage {
 }
 
 /// The codes by their numbers, counted from 1.
-const CODES: [ErrorCode; 32] = [
+const CODES: [ErrorCode; 36] = [
     ErrorCode::ValidationException,
     ErrorCode::SerializationException,
     ErrorCode::UnknownOperationException,
@@ -57,6 +57,10 @@ const CODES: [ErrorCode; 32] = [
     ErrorCode::ExportConflictException,
     ErrorCode::ImportNotFoundException,
     ErrorCode::ImportConflictException,
+    ErrorCode::TransactionConflictException,
+    ErrorCode::TransactionCanceledException,
+    ErrorCode::TransactionInProgressException,
+    ErrorCode::IdempotentParameterMismatchException,
 ];
 
 /// A number that no code loses when the catalogue grows.
@@ -94,6 +98,10 @@ const fn number(code: ErrorCode) -> u32 {
         ErrorCode::ExportConflictException => 30,
         ErrorCode::ImportNotFoundException => 31,
         ErrorCode::ImportConflictException => 32,
+        ErrorCode::TransactionConflictException => 33,
+        ErrorCode::TransactionCanceledException => 34,
+        ErrorCode::TransactionInProgressException => 35,
+        ErrorCode::IdempotentParameterMismatchException => 36,
     }
 }
 

@@ -360,7 +360,9 @@ fn parts_that_no_edge_would_ask_for_are_refused() {
         let mut part = part.clone();
         match &mut part.place {
             Place::Range(walk) => change(walk),
-            Place::Item(_) | Place::Shards(_) | Place::Changes(_) => panic!("a range"),
+            Place::Versioned(..) | Place::Item(_) | Place::Shards(_) | Place::Changes(_) => {
+                panic!("a range")
+            }
         }
         part
     };
@@ -421,6 +423,7 @@ fn what_was_found_fits_the_part() {
         part,
     ) {
         Ok(ReadAnswer::Found(PartContent::Item(found))) => Ok(usize::from(found.is_some())),
+        Ok(ReadAnswer::Found(PartContent::Versioned(found))) => Ok(found.item.iter().count()),
         Ok(ReadAnswer::Found(PartContent::Rows(found))) => Ok(found.rows.len()),
         Ok(ReadAnswer::Found(PartContent::Shards(found))) => Ok(found.shards.len()),
         Ok(ReadAnswer::Found(PartContent::Changes(found))) => {

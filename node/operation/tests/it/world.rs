@@ -6,6 +6,8 @@
 mod backups;
 #[path = "world/changes.rs"]
 mod changes;
+#[path = "world/transactions.rs"]
+mod transactions;
 #[path = "world/transfer.rs"]
 mod transfer;
 
@@ -17,8 +19,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use stator_catalog::{Catalog, Command, Outcome, Refusal};
 use stator_model::{
-    Expiry, IndexLocation, ItemView, KeyRange, LocalIndexId, Location, NodeId, ReplicaId,
-    SharedItem, TableDescription, TableId, UnixMillis,
+    Expiry, IndexLocation, Intent, ItemView, KeyRange, LocalIndexId, Location, NodeId, ReplicaId,
+    SharedItem, TableDescription, TableId, Timestamp, UnixMillis,
 };
 use stator_operation::expire_item::{ExpireItem, ExpiryWrites};
 use stator_operation::read::{Order, Part, PartContent, Place, Row, Rows, Source, Walk};
@@ -54,6 +56,8 @@ pub(crate) struct World {
     collections: BTreeMap<(TableId, Vec<u8>), u64>,
     /// The order of expiry.
     expiries: BTreeSet<(TableId, Expiry, Location)>,
+    /// What the transaction that is under way holds.
+    intents: BTreeMap<(TableId, Location), Arc<Intent>>,
     changes: ChangeLog,
     service: ServiceInfo,
     tables_made: u8,
@@ -79,6 +83,7 @@ impl World {
             entries: BTreeMap::new(),
             collections: BTreeMap::new(),
             expiries: BTreeSet::new(),
+            intents: BTreeMap::new(),
             changes: ChangeLog::default(),
             service,
             tables_made: 0,
@@ -236,6 +241,10 @@ impl World {
                     batch.reply(results)
                 }
                 ItemWork::Read(command) => self.read(command),
+                ItemWork::TransactWrite(it) => {
+                    self.transact_write(&it).map(Reply::TransactWriteItems)
+                }
+                ItemWork::TransactGet(it) => self.transact_get(&it).map(Reply::TransactGetItems),
             },
         }
     }
@@ -297,13 +306,21 @@ impl World {
         let collection = command.collection().map(|collection| (at.0, collection.to_vec()));
         let collection_bytes = collection.and_then(|at| self.collections.get(&at).copied());
         let item = self.items.get(&at).cloned();
+        let timestamp = Timestamp::ZERO.after(self.now);
         let evaluation = command.evaluate(Current {
-            prepared: command.prepare(item.clone()),
-            item,
+            preview: command.preview(item.clone()),
+            item: item.clone(),
+            intent: self.intents.remove(&at),
+            timestamp,
             collection_bytes: collection_bytes.unwrap_or_default(),
             late_indexes: Vec::new(),
             now: self.now,
         });
+        if let ItemCommand::Prepare(prepare) = command {
+            let (intent, written) = prepare.intent(item.as_ref(), evaluation, timestamp)?;
+            self.intents.insert(at, Arc::new(intent));
+            return Ok(written);
+        }
         let place = |expiry| (at.0, expiry, at.1.clone());
         let ExpiryWrites { before, after } = evaluation.expiry;
         before.iter().for_each(|expiry| _ = self.expiries.remove(&place(*expiry)));
@@ -385,6 +402,9 @@ impl World {
         match &part.place {
             Place::Item(location) => {
                 PartContent::Item(self.items.get(&(part.table, location.clone())).cloned())
+            }
+            Place::Versioned(location, wanted) => {
+                PartContent::Versioned(self.versioned((part.table, location.clone()), *wanted))
             }
             Place::Range(walk) => PartContent::Rows(self.range(part.table, walk)),
             Place::Shards(partition) => PartContent::Shards(self.changes.shards(*partition)),

@@ -51,6 +51,14 @@ pub enum ErrorCode {
     LimitExceededException,
     /// A write whose condition does not hold.
     ConditionalCheckFailedException,
+    /// A write of an item that a transaction holds.
+    TransactionConflictException,
+    /// A transaction of which nothing was done, with a reason for each action.
+    TransactionCanceledException,
+    /// A transaction whose token is still in use.
+    TransactionInProgressException,
+    /// The token of another transaction.
+    IdempotentParameterMismatchException,
     /// An item collection that would grow beyond its limit.
     ItemCollectionSizeLimitExceededException,
     /// A provisioned table that is asked for more than it can do now.
@@ -107,6 +115,10 @@ impl ErrorCode {
             Self::ResourceInUseException => "ResourceInUseException",
             Self::LimitExceededException => "LimitExceededException",
             Self::ConditionalCheckFailedException => "ConditionalCheckFailedException",
+            Self::TransactionConflictException => "TransactionConflictException",
+            Self::TransactionCanceledException => "TransactionCanceledException",
+            Self::TransactionInProgressException => "TransactionInProgressException",
+            Self::IdempotentParameterMismatchException => "IdempotentParameterMismatchException",
             Self::ItemCollectionSizeLimitExceededException => {
                 "ItemCollectionSizeLimitExceededException"
             }
@@ -152,6 +164,10 @@ impl ErrorCode {
             | Self::ResourceInUseException
             | Self::LimitExceededException
             | Self::ConditionalCheckFailedException
+            | Self::TransactionConflictException
+            | Self::TransactionCanceledException
+            | Self::TransactionInProgressException
+            | Self::IdempotentParameterMismatchException
             | Self::ItemCollectionSizeLimitExceededException
             | Self::ProvisionedThroughputExceededException
             | Self::ExpiredIteratorException
@@ -187,6 +203,10 @@ impl ErrorCode {
             | Self::ResourceInUseException
             | Self::LimitExceededException
             | Self::ConditionalCheckFailedException
+            | Self::TransactionConflictException
+            | Self::TransactionCanceledException
+            | Self::TransactionInProgressException
+            | Self::IdempotentParameterMismatchException
             | Self::ItemCollectionSizeLimitExceededException
             | Self::ProvisionedThroughputExceededException
             | Self::ExpiredIteratorException
@@ -203,6 +223,7 @@ impl ErrorCode {
         match self {
             Self::ProvisionedThroughputExceededException
             | Self::ThrottlingException
+            | Self::TransactionInProgressException
             | Self::InternalServerError
             | Self::ServiceUnavailable => true,
             Self::ValidationException
@@ -229,6 +250,9 @@ impl ErrorCode {
             | Self::ResourceInUseException
             | Self::LimitExceededException
             | Self::ConditionalCheckFailedException
+            | Self::TransactionConflictException
+            | Self::TransactionCanceledException
+            | Self::IdempotentParameterMismatchException
             | Self::ExpiredIteratorException
             | Self::TrimmedDataAccessException
             | Self::ObjectNotFoundException
@@ -240,6 +264,9 @@ impl ErrorCode {
         match self {
             Self::SerializationException
             | Self::AccessDeniedException
+            | Self::TransactionCanceledException
+            | Self::TransactionInProgressException
+            | Self::IdempotentParameterMismatchException
             | Self::ObjectNotFoundException => TextKey::Upper,
             Self::UnknownOperationException => TextKey::None,
             Self::ValidationException
@@ -265,6 +292,7 @@ impl ErrorCode {
             | Self::ResourceInUseException
             | Self::LimitExceededException
             | Self::ConditionalCheckFailedException
+            | Self::TransactionConflictException
             | Self::ItemCollectionSizeLimitExceededException
             | Self::ProvisionedThroughputExceededException
             | Self::ThrottlingException

@@ -351,12 +351,12 @@ impl LocalReplicas {
         let settled = machine.applied(index);
         let serves_anew = match (state, &mut *machine) {
             (Some(state), machine) if leads => {
-                machine.lead(state);
+                machine.lead(state, group.handle());
                 group.serve(self.ticked);
                 true
             }
             (Some(state), Machine::Table(machine)) => {
-                machine.configured(state);
+                machine.configured(state, group.handle());
                 true
             }
             (Some(_) | None, _) => false,

@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use stator_model::{PartitionId, Shard, SharedItem, Timestamp, UnixMillis, is_same_item, planted};
 use stator_operation::Recording;
+use stator_store::change::Transactions;
 use stator_store::state::OpenShard;
 use stator_store::{change, keys, shard};
 
@@ -79,7 +80,7 @@ pub(super) fn begin_shard(
 /// Records a write, unless it leaves the item as it was. Returns the bytes of the record.
 pub(super) fn record(
     (partition, at): (PartitionId, Timestamp),
-    recording: Recording<'_>,
+    (recording, transactions): (Recording<'_>, Transactions),
     (before, after): (Option<&SharedItem>, Option<&SharedItem>),
     open: &mut Option<OpenShard>,
     writes: &mut WriteSet,
@@ -98,7 +99,8 @@ pub(super) fn record(
     let old = before.map(|item| recording.before(item.as_ref()));
     let new = after.map(|item| recording.after(item.as_ref()));
     let views = (old.as_ref().map(|it| it.view()), new.as_ref().map(|it| it.view()));
-    let value = Bytes::from(change::encode(recording.is_by_service(), views.0, views.1));
+    let value =
+        Bytes::from(change::encode(recording.is_by_service(), transactions, views.0, views.1));
     let bytes = value.len() as u64;
     if let Some(open) = open {
         open.bytes += bytes;

@@ -9,7 +9,8 @@ use stator_model::{
 };
 use stator_operation::expire_item::ExpiryWrites;
 use stator_operation::feed::EntryChange;
-use stator_operation::{Current, EntryWrite, ItemWrite, LocalWrites};
+use stator_operation::{Current, EntryWrite, ItemCommand, ItemWrite, LocalWrites};
+use stator_store::change::Transactions;
 use stator_store::item::{self, ItemHeader};
 use stator_store::state::{IndexTotals, OpenShard, PartitionState};
 use stator_store::{collection, cursor, keys};
@@ -17,13 +18,16 @@ use stator_store::{collection, cursor, keys};
 use super::changes::{self, ChangeLimits};
 use super::{Deferred, Draft, WriteQueue};
 use crate::entry::{IndexCount, Room, ShardCount, WriteSet};
-use crate::event::{NotDone, Upkeep, WriteRequest};
+use crate::event::{Answer, NotDone, Upkeep, WriteRequest};
 use crate::expiry;
 use crate::feed::{self, FeedRequest};
+use crate::handle::ReplicaHandle;
+use crate::intents::Intents;
 use crate::lag::{IndexStatus, Late, Recorded};
 use crate::overlay::{Overlay, Seen};
 use crate::split::SplitRequest;
 
+mod intents;
 mod split;
 
 /// Upkeep that waits, at most. What is refused is found again.
@@ -79,6 +83,10 @@ struct Leading {
     /// is applied.
     collections: Overlay<u64>,
     totals: Totals,
+    /// As they are once everything proposed is applied.
+    intents: Intents,
+    /// A split at this border waits until no intent behind it writes, and no more come there.
+    draining: Option<Bytes>,
     /// What global indexes have to apply.
     recorded: Recorded,
     late: Late,
@@ -100,6 +108,7 @@ pub(super) struct Staged {
     items: BTreeMap<Bytes, Option<SharedItem>>,
     collections: BTreeMap<Bytes, u64>,
     totals: Totals,
+    intents: Intents,
     /// Bytes of changes that global indexes have to apply.
     recorded: u64,
     configures: bool,
@@ -130,10 +139,10 @@ impl TableMachine {
     }
 
     /// The partition runs under what was wanted, or is split.
-    pub(crate) fn configured(&mut self, state: &PartitionState) {
+    pub(crate) fn configured(&mut self, state: &PartitionState, handle: &ReplicaHandle) {
         if self.leading.as_ref().is_some_and(|leading| leading.epoch != state.epoch) {
             // Nothing is under way: it goes on with what is left of it.
-            return self.lead(state);
+            return self.lead(state, handle);
         }
         if let Some(leading) = &mut self.leading
             && leading.version != state.description_version
@@ -172,7 +181,8 @@ impl TableMachine {
         !self.queue.is_empty() || !self.feeds.is_empty() || !self.upkeep.is_empty()
     }
 
-    pub(super) fn lead(&mut self, state: &PartitionState) {
+    pub(super) fn lead(&mut self, state: &PartitionState, handle: &ReplicaHandle) {
+        let intents = handle.intents().filter(|_| !planted!(LeadsWithoutIntents));
         self.leading = Some(Leading {
             table: state.table,
             epoch: state.epoch,
@@ -189,6 +199,8 @@ impl TableMachine {
                 highest: state.highest,
                 shard: state.shard,
             },
+            intents: intents.unwrap_or_default(),
+            draining: None,
             recorded: Recorded::default(),
             late: Late::default(),
         });
@@ -218,6 +230,7 @@ impl TableMachine {
             items: BTreeMap::new(),
             collections: BTreeMap::new(),
             totals: leading.totals.clone(),
+            intents: leading.intents.clone(),
             recorded: 0,
             configures: false,
             closes: false,
@@ -232,7 +245,9 @@ impl TableMachine {
             }
             return Some(staged.draft(writes, deferred));
         }
-        if let Some(request) = self.split.take().filter(|request| leading.may_split(request)) {
+        self.split.take_if(|request| !leading.may_split(request));
+        leading.draining = self.split.as_ref().and_then(|request| leading.must_drain(request));
+        if let Some(request) = self.split.take_if(|_| leading.draining.is_none()) {
             leading.split(*request, now, &mut staged, &mut writes);
             staged.configures = !planted!(EvaluatesWhileSplitting);
             return Some(staged.draft(writes, deferred));
@@ -278,6 +293,7 @@ impl TableMachine {
         if let Some(leading) = &mut self.leading {
             leading.recorded.add(staged.recorded, staged.totals.highest);
             leading.totals = staged.totals;
+            leading.intents = staged.intents;
             leading.is_configuring |= staged.configures;
             for (key, item) in staged.items {
                 let bytes = item.as_ref().map_or(0, |item| item.size().0 as usize);
@@ -333,7 +349,7 @@ impl Leading {
         deferred: &mut Vec<Deferred>,
     ) -> usize {
         let key = Bytes::from(keys::item_key(request.command.location()));
-        let (timestamp, current) = match self.admit(&request, &key, now, staged) {
+        let current = match self.admit(&request, &key, now, staged) {
             Ok(admitted) => admitted,
             Err(reason) => {
                 request.refuse(reason);
@@ -341,22 +357,39 @@ impl Leading {
             }
         };
         let WriteRequest { command, responder, prefetched, .. } = request;
-        let current = Current { prepared: prefetched.prepared, ..current };
+        if let Some(intent) = staged.holder(&command) {
+            responder(Answer::Held(intent, command));
+            return 0;
+        }
+        let mut current = Current { preview: prefetched.preview, ..current };
+        let mut commit = None;
+        if let ItemCommand::Prepare(prepare) = &*command {
+            let (reply, looked_at) = self.prepare((&command, prepare), current, staged, writes);
+            deferred.push(Deferred::Item(responder, reply));
+            return looked_at;
+        } else if let ItemCommand::Finish(finish) = &*command {
+            commit = staged.release((command.location(), finish), &mut current, writes);
+        }
+        let timestamp = current.timestamp;
         let before = current.item.as_ref().map(|item| u64::from(item.size().0));
         let recording =
             command.recording().filter(|_| !planted!(RecordedOnce) || writes.effects.is_empty());
+        let recording = recording.filter(|_| !planted!(FinishNotRecorded) || commit.is_none());
         let found = recording.as_ref().and(match planted!(RecordedByStore) {
             true => prefetched.item,
             false => current.item.clone(),
         });
         let evaluation = command.evaluate(current);
         if let Some(write) = evaluation.write {
-            let after = stage(write, timestamp, key.clone(), staged, writes);
+            let stamp = commit.map_or(timestamp, |commit| commit.at);
+            let after = stage(write, stamp, key.clone(), staged, writes);
             if let Some(recording) = recording {
                 let left = staged.items.get(&key).and_then(Option::as_ref);
                 let (place, open) = ((partition, timestamp), &mut staged.totals.shard);
                 let images = (found.as_ref(), left);
-                let bytes = changes::record(place, recording, images, open, writes);
+                let transactions =
+                    Transactions { oldest_intent: staged.intents.oldest_write(), commit };
+                let bytes = changes::record(place, (recording, transactions), images, open, writes);
                 staged.recorded += if recording.is_for_indexes() { bytes } else { 0 };
             }
             staged.totals.count(before, after);
@@ -437,15 +470,14 @@ impl Leading {
         deferred.push(Deferred::Feed(responder));
     }
 
-    /// Whether the command may be evaluated here and now; if so, the timestamp that its write would
-    /// get and what it looks at.
+    /// Whether the command may be evaluated here and now; if so, what it finds.
     fn admit(
         &self,
         request: &WriteRequest,
         key: &Bytes,
         now: UnixMillis,
         staged: &Staged,
-    ) -> Result<(Timestamp, Current), NotDone> {
+    ) -> Result<Current, NotDone> {
         let command = &request.command;
         if self.table != Some(command.table()) || self.version != command.version() {
             return Err(NotDone::Stale);
@@ -471,7 +503,8 @@ impl Leading {
         let late =
             if command.is_by_service() { &self.late.for_service } else { &self.late.for_clients };
         let late_indexes = late.clone();
-        Ok((timestamp, Current { item, prepared: None, collection_bytes, late_indexes, now }))
+        let (preview, intent) = (None, None);
+        Ok(Current { item, preview, collection_bytes, late_indexes, intent, timestamp, now })
     }
 }
 

@@ -201,7 +201,7 @@ fn an_index_that_is_too_far_behind_holds_up_the_writes_that_it_would_have_to_hea
             assert_eq!(error.throttling_reason().unwrap().resource, "table/tab/index/by-v");
             true
         }
-        Some(Answer::Done(Ok(_)) | Answer::NotDone(..)) | None => false,
+        Some(Answer::Done(Ok(_)) | Answer::NotDone(..) | Answer::Held(..)) | None => false,
     };
     let mut rig = with_index();
     rig.put("a", "1");

@@ -20,7 +20,7 @@ fn may_read(trio: &Trio, at: usize) -> bool {
 fn not_done(slot: &crate::rig::Slot<Answer>) -> Option<NotDone> {
     match *slot.lock().unwrap() {
         Some(Answer::NotDone(reason, _)) => Some(reason),
-        Some(Answer::Done(_)) | None => None,
+        Some(Answer::Done(_) | Answer::Held(..)) | None => None,
     }
 }
 

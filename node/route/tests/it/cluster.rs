@@ -393,7 +393,7 @@ impl Cluster {
         Ok(match &part.place {
             Place::Item(location) => PartContent::Item(self.items.get(location).cloned()),
             Place::Range(walk) => PartContent::Rows(self.walk(walk, looks)),
-            Place::Shards(_) | Place::Changes(_) => panic!("nobody reads a stream here"),
+            Place::Versioned(..) | Place::Shards(_) | Place::Changes(_) => panic!("not read here"),
         })
     }
 
@@ -434,7 +434,9 @@ impl Cluster {
             let found = match &part.place {
                 Place::Item(location) => PartContent::Item(self.items.get(location).cloned()),
                 Place::Range(walk) => PartContent::Rows(self.walk(walk, usize::MAX)),
-                Place::Shards(_) | Place::Changes(_) => panic!("nobody reads a stream here"),
+                Place::Versioned(..) | Place::Shards(_) | Place::Changes(_) => {
+                    panic!("not read here")
+                }
             };
             command.found(&part, found);
         }

@@ -49,7 +49,10 @@ fn any_read() -> impl Strategy<Value = (Operation, String)> {
 fn command(cluster: &Cluster, operation: Operation, body: &str) -> ReadCommand {
     match cluster.validate(operation, body) {
         ItemWork::Read(command) => command,
-        ItemWork::Write(_) | ItemWork::Batch(_) => panic!("{body}"),
+        ItemWork::Write(_)
+        | ItemWork::Batch(_)
+        | ItemWork::TransactWrite(_)
+        | ItemWork::TransactGet(_) => panic!("{body}"),
     }
 }
 

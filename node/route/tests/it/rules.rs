@@ -57,7 +57,10 @@ fn command(catalog: &Catalog) -> Box<ItemCommand> {
     let body = r#"{"TableName":"ttt","Key":{"pk":{"S":"a"},"sk":{"S":"b"}}}"#;
     match work(catalog, Operation::DeleteItem, body) {
         ItemWork::Write(command) => command,
-        ItemWork::Batch(_) | ItemWork::Read(_) => panic!("a write"),
+        ItemWork::Batch(_)
+        | ItemWork::Read(_)
+        | ItemWork::TransactWrite(_)
+        | ItemWork::TransactGet(_) => panic!("a write"),
     }
 }
 
@@ -69,7 +72,10 @@ fn read(catalog: &Catalog, operation: Operation, members: &str) -> ReadRoute {
     let body = format!(r#"{{"TableName":"ttt"{members}}}"#);
     match work(catalog, operation, &body) {
         ItemWork::Read(command) => ReadRoute::new(command, DEADLINE),
-        ItemWork::Batch(_) | ItemWork::Write(_) => panic!("a read"),
+        ItemWork::Batch(_)
+        | ItemWork::Write(_)
+        | ItemWork::TransactWrite(_)
+        | ItemWork::TransactGet(_) => panic!("a read"),
     }
 }
 
@@ -329,7 +335,10 @@ fn a_replica_that_is_not_fresh_answers_no_other_node() {
 fn command_of(catalog: &Catalog, operation: Operation, members: &str) -> Box<ItemCommand> {
     match work(catalog, operation, &format!(r#"{{"TableName":"ttt",{members}}}"#)) {
         ItemWork::Write(command) => command,
-        ItemWork::Batch(_) | ItemWork::Read(_) => panic!("a write"),
+        ItemWork::Batch(_)
+        | ItemWork::Read(_)
+        | ItemWork::TransactWrite(_)
+        | ItemWork::TransactGet(_) => panic!("a write"),
     }
 }
 

@@ -10,6 +10,7 @@ use hyper::header::{AUTHORIZATION, AsHeaderName, CONTENT_TYPE, DATE, HOST, Heade
 use hyper::http::request::Parts;
 use hyper::{Method, Request, Response, StatusCode};
 use stator_admin::api::Refused;
+use stator_operation::transaction::Try;
 use stator_operation::{OPERATIONS, Operation, OperationSpec};
 use stator_protocol::head::UNKNOWN_OPERATION_PAGE;
 use stator_protocol::reply::request_id;
@@ -179,13 +180,15 @@ impl<S: Service> Edge<S> {
             Some(host) if !host.is_empty() => request.sent_to(host),
             Some(_) | None => request,
         };
+        let tried = request.may_have_token().then(|| tried(&head.headers)).flatten();
         let (patience, may_answer_much) = (self.limits.turn_time, request.may_answer_much());
         let answered = if is_large || request.asks_much() {
             let (edge, body) = (Arc::clone(self), body.clone());
-            let work = async move { edge.call(request, Sent { operation, body: &body }).await };
+            let work =
+                async move { edge.call(request, Sent { operation, body: &body, tried }).await };
             self.apart.work(client, patience, work).await
         } else {
-            let work = self.call(request, Sent { operation, body });
+            let work = self.call(request, Sent { operation, body, tried });
             match may_answer_much {
                 true => self.turns.work(client, patience, work).await,
                 false => Some(work.await),
@@ -239,6 +242,11 @@ struct Received<'a> {
 fn client(headers: &HeaderMap) -> Client {
     let key = |text: &str| Some(Client::from(text.split_once("Credential=")?.1.split('/').next()?));
     single(headers, AUTHORIZATION).and_then(key).unwrap_or_default()
+}
+
+/// Which try of its call a request is, if its SDK says.
+fn tried(headers: &HeaderMap) -> Option<Try> {
+    Try::of_headers(single(headers, "amz-sdk-invocation-id")?, single(headers, "amz-sdk-request")?)
 }
 
 /// The operation that a request names.

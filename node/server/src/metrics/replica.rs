@@ -10,7 +10,7 @@ use prometheus::{
 };
 use stator_catalog::Catalog;
 use stator_coordinator::splits::SplitCause;
-use stator_replica::{Published, ReplicaHandle};
+use stator_replica::{Intents, Published, ReplicaHandle};
 
 use super::{DURATIONS, counter, gauge, histogram, signed};
 use crate::clock;
@@ -27,6 +27,8 @@ pub(crate) struct ReplicaMetrics {
     splits: IntCounterVec,
     follower_reads: IntCounter,
     expired_items: IntCounter,
+    conflicts: IntCounter,
+    cancelled_attempts: IntCounter,
     index_delay: Histogram,
     unsent: IntCounter,
     refused: IntCounter,
@@ -56,6 +58,17 @@ impl ReplicaMetrics {
                 "stator_replica_expired_items_total",
                 "Expired items that this node deleted.",
             )?,
+            conflicts: counter(
+                registry,
+                "stator_transaction_conflicts_total",
+                "Writes and actions of transactions that found their item held by a transaction, and gave up. A transaction \
+                 begins again for 100 ms before its client gets a conflict.",
+            )?,
+            cancelled_attempts: counter(
+                registry,
+                "stator_transaction_abandoned_total",
+                "Attempts of transactions that this node cancelled because they were left undecided, for each partition.",
+            )?,
             index_delay: histogram(
                 registry,
                 "stator_replica_index_delay_seconds",
@@ -84,6 +97,16 @@ impl ReplicaMetrics {
     /// Counts a deleted item that had expired.
     pub(crate) fn expired(&self) {
         self.expired_items.inc();
+    }
+
+    /// Counts a command that gave up because its item is held.
+    pub(crate) fn conflict(&self) {
+        self.conflicts.inc();
+    }
+
+    /// Counts an attempt that was left undecided.
+    pub(crate) fn attempt_cancelled(&self) {
+        self.cancelled_attempts.inc();
     }
 
     /// An index applied changes. `after` is the age of the oldest one.
@@ -134,6 +157,8 @@ struct Gauges {
     asleep: IntGauge,
     lag: IntGauge,
     tables: IntGauge,
+    intents: IntGauge,
+    oldest_intent: IntGauge,
     items: IntGaugeVec,
     bytes: IntGaugeVec,
     index_lag: IntGaugeVec,
@@ -176,6 +201,15 @@ impl Replicas {
                 "Entries that are committed but not yet applied, in all partitions of this node.",
             )?,
             tables: IntGauge::new("stator_replica_tables", "Tables in any status.")?,
+            intents: IntGauge::new(
+                "stator_transaction_intents",
+                "Items that transactions hold, in the partitions that this node leads.",
+            )?,
+            oldest_intent: IntGauge::new(
+                "stator_transaction_oldest_intent_seconds",
+                "For how long the oldest of these items has been held. More than 10 s means that a partition of the table \
+                 (transactions) has no leader.",
+            )?,
             items: of_table(
                 "stator_replica_table_items",
                 "Items of a table in the replicas on this node. Only the first 1,000 tables by name \
@@ -210,10 +244,23 @@ impl Collector for Replicas {
 }
 
 impl Gauges {
-    fn all(&self) -> [&dyn Collector; 10] {
+    fn all(&self) -> [&dyn Collector; 12] {
         let Self { partitions, serving, asleep, lag, tables, items, bytes, index_lag, .. } = self;
         let (sizes, loads) = (&self.partition_bytes, &self.partition_load);
-        [partitions, serving, asleep, lag, tables, items, bytes, index_lag, sizes, loads]
+        [
+            partitions,
+            serving,
+            asleep,
+            lag,
+            tables,
+            items,
+            bytes,
+            index_lag,
+            sizes,
+            loads,
+            &self.intents,
+            &self.oldest_intent,
+        ]
     }
 
     fn set(&self, picture: &Published) {
@@ -227,6 +274,12 @@ impl Gauges {
             handles().map(|handle| lag(handle.applied().get(), handle.committed().get())).sum(),
         ));
         self.set_tables(&picture.catalog, picture);
+        let held: Vec<_> =
+            handles().filter(|it| it.is_serving()).filter_map(|it| it.intents()).collect();
+        let prepared = || held.iter().flat_map(Intents::iter).map(|(_, it)| it.prepared.millis().0);
+        let now = picture.ahead.agreed(clock::wall()).0;
+        self.intents.set(signed(prepared().count() as u64));
+        self.oldest_intent.set(signed(now.saturating_sub(prepared().min().unwrap_or(now)) / 1_000));
         set_highest(&self.partition_bytes, picture, |handle| handle.bytes() as f64);
         set_highest(&self.partition_load, picture, |handle| handle.meter().load().partitions());
     }

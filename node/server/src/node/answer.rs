@@ -14,7 +14,9 @@ use bytes::Bytes;
 use stator_catalog::forming::Report;
 use stator_catalog::{Command, NodeCommand, NodeOutcome, Outcome, Refusal};
 use stator_coordinator::tables::propose;
-use stator_coordinator::{DEADLINE, Question, archive, held, loads, operators, serve, throughput};
+use stator_coordinator::{
+    DEADLINE, Question, archive, held, loads, operators, serve, throughput, transactions,
+};
 use stator_model::NodeId;
 use stator_operation::read::{Part, Place};
 use stator_operation::wire::{self, ReadAnswer, WriteAnswer};
@@ -134,6 +136,7 @@ impl Answering {
             Question::Catalog => serve::catalog(&*self.node).await,
             Question::Units => throughput::answer(&*self.node, from, &bytes),
             Question::Archive => archive::answer(&*self.node, &bytes).await,
+            Question::Transactions => transactions::answer(&*self.node, &bytes).await,
             Question::Held => held::answer(&*self.node, &bytes),
             Question::Loads => loads::answer(&*self.node, &bytes),
             Question::Feed => serve::feed(&*self.node, from, bytes).await.encode(),
@@ -180,7 +183,9 @@ impl Answering {
         };
         let deadline = clock::running() + remaining;
         match &part.place {
-            Place::Item(_) | Place::Shards(_) => self.look_up(part, deadline).await,
+            Place::Item(_) | Place::Versioned(..) | Place::Shards(_) => {
+                self.look_up(part, deadline).await
+            }
             Place::Range(_) | Place::Changes(_) => {
                 let answer = self.walks.work(&from, remaining, self.look_up(part, deadline));
                 answer.await.unwrap_or(ReadAnswer::NotServing(None))

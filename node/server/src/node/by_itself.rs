@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{io, thread};
 
-use stator_coordinator::{Environment as _, archive, expiry, indexes, splits, transfer, upkeep};
+use stator_coordinator::{
+    Environment as _, archive, expiry, indexes, splits, transactions, transfer, upkeep,
+};
 use stator_model::{PartitionId, TableId};
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
@@ -26,6 +28,15 @@ impl Node {
         let node = Arc::clone(self);
         tokio::spawn(async move { splits::watch(&*node).await });
         tokio::spawn(Arc::clone(self).follow_picture());
+        tokio::spawn(Arc::clone(self).finish_transactions());
+    }
+
+    /// Finishes the items of each transaction that was answered here.
+    async fn finish_transactions(self: Arc<Self>) {
+        loop {
+            let (finishing, node) = (self.shared().transactions.next().await, Arc::clone(&self));
+            tokio::spawn(async move { finishing.run(&*node).await });
+        }
     }
 
     /// Sees to it that each index is fed and each split is carried out.
@@ -87,7 +98,9 @@ impl Background {
     /// If the system has no thread to give.
     pub(super) fn start(node: &Arc<Node>) -> io::Result<Self> {
         let kept = Arc::clone(node);
-        let upkeep = spawn("upkeep", async move { upkeep::run(&*kept).await })?;
+        let upkeep = spawn("upkeep", async move {
+            tokio::join!(upkeep::run(&*kept), transactions::upkeep::run(&*kept));
+        })?;
         let archive = spawn("archive", Arc::clone(node).archive())?;
         Ok(Self(vec![upkeep, archive, spawn("transfer", Arc::clone(node).transfer())?]))
     }

@@ -13,7 +13,7 @@ use stator_coordinator::Question;
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 10;
 
-const QUESTIONS: [Question; 12] = [
+const QUESTIONS: [Question; 13] = [
     Question::Write,
     Question::Read,
     Question::Control,
@@ -26,6 +26,7 @@ const QUESTIONS: [Question; 12] = [
     Question::Loads,
     Question::Units,
     Question::Archive,
+    Question::Transactions,
 ];
 
 const fn code(question: Question) -> u8 {
@@ -42,6 +43,7 @@ const fn code(question: Question) -> u8 {
         Question::Loads => 10,
         Question::Units => 11,
         Question::Archive => 12,
+        Question::Transactions => 13,
     }
 }
 

@@ -153,6 +153,8 @@ impl Environment for Node {
             Noted::ReadAtFollower => self.metrics.read_at_follower(),
             Noted::IndexFed(after) => self.metrics.index_fed(after),
             Noted::Expired => self.metrics.expired(),
+            Noted::Conflict => self.metrics.conflict(),
+            Noted::AttemptCancelled => self.metrics.attempt_cancelled(),
             Noted::ChangesOutdated(_) => {}
             Noted::IndexRebuilt { partition, table } => tracing::warn!(
                 %partition,

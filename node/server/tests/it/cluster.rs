@@ -158,7 +158,7 @@ seeds: [{}]
         operation: Operation,
         body: &str,
     ) -> Result<String, ApiError> {
-        let sent = Sent { operation, body: body.as_bytes() };
+        let sent = Sent::new(operation, body.as_bytes());
         let request = Request::parse(operation, sent.body).expect("is valid");
         let reply = self.workers.block_on(self.node(at).call(request, sent))?;
         Ok(String::from_utf8(reply.to_body()).expect("is text"))

@@ -132,6 +132,12 @@ fn base(operation: &str) -> Value {
         "BatchWriteItem" => {
             json!({"RequestItems": {"table": [{"DeleteRequest": {"Key": key}}]}})
         }
+        "TransactWriteItems" => {
+            json!({"TransactItems": [{"Delete": {"TableName": "table", "Key": key}}]})
+        }
+        "TransactGetItems" => {
+            json!({"TransactItems": [{"Get": {"TableName": "table", "Key": key}}]})
+        }
         "TagResource" => json!({"ResourceArn": arn, "Tags": [{"Key": "a", "Value": "b"}]}),
         "UntagResource" => json!({"ResourceArn": arn, "TagKeys": ["a"]}),
         "ListTagsOfResource" => json!({"ResourceArn": arn}),

@@ -1,0 +1,52 @@
+//! A transaction that reads: two looks at each item, again until nothing changes in between.
+
+use stator_operation::read::{Part, PartContent, Versioned};
+use stator_operation::transaction::cancelled;
+use stator_operation::transaction::get::{Output, TransactGet};
+use stator_protocol::ApiError;
+use stator_route::OnePart;
+
+use super::Pauses;
+use crate::{Environment, Noted, items};
+
+/// Carries it out.
+///
+/// # Errors
+/// What the client gets instead.
+pub(crate) async fn get(here: &impl Environment, get: &TransactGet) -> Result<Output, ApiError> {
+    let (mut until, mut pauses) = (None, Pauses::default());
+    loop {
+        let first = look(here, get.first_looks(until.is_none()).collect()).await?;
+        let second = look(here, get.second_looks(&first)?).await?;
+        let conflict = match get.reply(&first, second) {
+            Ok(output) => return Ok(output),
+            Err(conflict) => conflict,
+        };
+        let patience = here.settings().transactions.read_patience;
+        if here.now() >= *until.get_or_insert_with(|| here.now() + patience) {
+            here.note(Noted::Conflict);
+            return Err(conflict);
+        }
+        pauses.wait(here).await;
+    }
+}
+
+/// Reads all parts side by side.
+async fn look(here: &impl Environment, parts: Vec<Part>) -> Result<Vec<Versioned>, ApiError> {
+    let mut reads = Vec::new();
+    for part in parts {
+        reads.push(items::read(here, OnePart::Wanted(part)));
+    }
+    let versioned = |found| match found? {
+        PartContent::Versioned(found) => Ok(found),
+        PartContent::Item(_)
+        | PartContent::Rows(_)
+        | PartContent::Shards(_)
+        | PartContent::Changes(_) => Err(ApiError::internal()),
+    };
+    let results: Vec<_> = here.all(reads).await.into_iter().map(versioned).collect();
+    if results.iter().all(Result::is_ok) {
+        return results.into_iter().collect();
+    }
+    Err(cancelled(results.into_iter().map(Result::err).collect()))
+}
