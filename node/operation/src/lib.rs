@@ -598,10 +598,10 @@ mod tests {
 
     #[test]
     fn an_operation_that_is_not_built_is_named_and_one_that_never_was_is_unknown() {
-        let error = named("DynamoDB_20120810.TransactWriteItems").unwrap_err();
+        let error = named("DynamoDB_20120810.CreateGlobalTable").unwrap_err();
         assert_eq!(
             error.message(),
-            Some("Operation TransactWriteItems is not supported by this server yet")
+            Some("Operation CreateGlobalTable is not supported by this server yet")
         );
         for unknown in [
             "DynamoDB_20120810.putItem",

@@ -168,7 +168,7 @@ mod tests {
         assert_eq!(error(message(&throttled), false), Ok(throttled.clone()));
         let wrong = RefusalMessage { code: 1, ..message(&throttled) };
         assert_eq!(error(wrong, false), Err(Error::Field("throttled")));
-        for code in [0, 33] {
+        for code in [0, 99] {
             let unknown = RefusalMessage { code, ..RefusalMessage::default() };
             assert_eq!(error(unknown, false), Err(Error::Field("code")));
         }
