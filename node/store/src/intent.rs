@@ -56,7 +56,8 @@ pub fn decode(attempt: AttemptId, value: &[u8]) -> Result<Intent, Malformed> {
         PUT => {
             let malformed = reader.malformed_at(HEADER_BYTES, Problem::Field);
             let item = BinaryItem::parse(Bytes::copy_from_slice(reader.rest()));
-            IntentKind::Put(Arc::new(item.map_err(|_| malformed)?))
+            let kind = IntentKind::Put(Arc::new(item.map_err(|_| malformed)?));
+            return Ok(Intent { attempt, row, prepared, kind });
         }
         kind => return Err(reader.malformed_at(HEADER_BYTES - 1, Problem::Tag(kind))),
     };
