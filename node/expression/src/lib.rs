@@ -7,6 +7,8 @@
 //! names, then what it does. Applying the form to an item cannot panic and takes stack in proportion
 //! to the nesting of the expression, which is bounded.
 //!
+//! PartiQL [statements](statement) have a parser of their own, and come to the same forms.
+//!
 //! Nothing here knows JSON, tables or requests; nothing does I/O or reads a clock.
 
 pub mod condition;
@@ -20,6 +22,7 @@ mod path_tree;
 mod placeholders;
 mod projection;
 mod reserved;
+pub mod statement;
 mod token;
 pub mod update;
 pub mod wire;

@@ -15,3 +15,13 @@ pub const PLACEHOLDER_BYTES: usize = 255;
 pub const SUBSTITUTION_BYTES: usize = 2 * 1024 * 1024;
 /// Bytes of an attribute's name.
 pub const NAME_BYTES: usize = stator_model::limits::ATTRIBUTE_NAME_BYTES;
+
+/// Characters of a PartiQL statement.
+pub const STATEMENT_CHARS: usize = 8_192;
+/// Brackets, functions and operators of a statement that lie inside each other. The service names no such limit; this one keeps
+/// the stack small, and conditions within what other nodes accept.
+pub const STATEMENT_LEVELS: usize = 64;
+/// Partition keys that one SELECT names.
+pub const SELECTED_PARTITIONS: usize = 50;
+/// Ranges of keys that one SELECT reads.
+pub const SELECTED_RANGES: usize = IN_OPERANDS;

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use stator_model::AttributeValue;
 
 use crate::path_tree::PathTree;
-use crate::{ExpressionError, Kind, Path, PathElement, path};
+use crate::{ExpressionError, Fault, Kind, Path, PathElement, path};
 
 mod apply;
 mod effect;
@@ -85,8 +85,12 @@ impl Update {
     /// # Errors
     /// If the targets overlap or conflict, or one has too many elements.
     pub fn new(actions: Vec<Action>) -> Result<Self, ExpressionError> {
+        Self::of_actions(actions).map_err(|fault| fault.of(Kind::Update))
+    }
+
+    pub(crate) fn of_actions(actions: Vec<Action>) -> Result<Self, Fault> {
         let targets: Vec<&Path> = actions.iter().map(|action| &action.target).collect();
-        let targets = PathTree::new(&targets).map_err(|fault| fault.of(Kind::Update))?;
+        let targets = PathTree::new(&targets)?;
         Ok(Self { actions, targets })
     }
 

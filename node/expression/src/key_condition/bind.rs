@@ -237,7 +237,7 @@ fn key_value(
 
 impl<V> KeyTest<V> {
     /// The value that it compares with, and the upper bound of a BETWEEN.
-    const fn values(&self) -> (&V, Option<&V>) {
+    pub const fn values(&self) -> (&V, Option<&V>) {
         match self {
             Self::Equal(value)
             | Self::Less(value)
