@@ -638,6 +638,30 @@ def export_and_import(client):
     client.delete_table(TableName="Imported")
 
 
+def statements(client):
+    """Writes and reads by PartiQL."""
+    key = [{"S": "O'Day"}, {"N": "1958"}]
+    where = "WHERE Artist = ? AND Year = ?"
+    insert = "INSERT INTO Music VALUE {'Artist': ?, 'Year': ?, 'Plays': 1}"
+    check("insert", client.execute_statement(Statement=insert, Parameters=key)["Items"], [])
+    code, message = "DuplicateItemException", "Duplicate primary key exists in table"
+    refused("twice", code, message, client.execute_statement, Statement=insert, Parameters=key)
+    responses = client.batch_execute_statement(
+        Statements=[
+            {"Statement": f"UPDATE Music SET Plays = Plays + 1 {where}", "Parameters": key},
+            {"Statement": f"DELETE FROM Nowhere {where}", "Parameters": key},
+        ],
+        ReturnConsumedCapacity="INDEXES",
+    )["Responses"]
+    codes = [it.get("Error", {}).get("Code") for it in responses]
+    check("batch of statements", codes, [None, "ResourceNotFound"])
+    select = {"Statement": "SELECT Plays FROM Music WHERE Artist = ?", "Parameters": key[:1]}
+    page = client.execute_statement(**select, Limit=1, ReturnConsumedCapacity="TOTAL")
+    check("selected", page["Items"], [{"Plays": {"N": "2"}}])
+    check("next page", client.execute_statement(**select, NextToken=page["NextToken"])["Items"], [])
+    client.execute_statement(Statement=f"DELETE FROM Music {where}", Parameters=key)
+
+
 def deletion(client):
     """Deletes the table and waits as programs do."""
     deleted = client.delete_table(TableName="Music")["TableDescription"]
@@ -660,6 +684,7 @@ def main():
     many_items(client, resource)
     queries(client, resource)
     global_index(client, resource)
+    statements(client)
     refusals(client)
     settings(client)
     streams(client, changes)

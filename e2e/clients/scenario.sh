@@ -85,6 +85,8 @@ check "batch" 2 "$(db batch-get-item --query 'Responses."Shop.orders"[0].order.N
 check "deleted item" 1 "$(db delete-item --table-name Shop.orders --return-values ALL_OLD \
   --key '{"customer":{"S":"bob"},"order":{"N":"1"}}' --query Attributes.order.N)"
 check "count" 1 "$(db scan --table-name Shop.orders --select COUNT --query Count)"
+check "statement" 2 "$(db execute-statement --parameters '[{"S":"bob"}]' --query 'Items[].order.N' \
+  --statement 'SELECT "order" FROM "Shop.orders" WHERE customer = ?')"
 
 refused "no such table" "(ResourceNotFoundException) when calling the DescribeTable operation: \
 Requested resource not found: Table: Nowhere not found" db describe-table --table-name Nowhere

@@ -453,6 +453,21 @@ func refusals(db *dynamodb.Client) {
 	check("message", invalid.ErrorMessage(), "One or more parameter values were invalid: Missing the key Year in the item")
 }
 
+// statements writes and reads by PartiQL.
+func statements(db *dynamodb.Client) {
+	key := must(attributevalue.MarshalList([]any{"O'Day", 1958}))
+	run := func(statement string) (*dynamodb.ExecuteStatementOutput, error) {
+		return db.ExecuteStatement(ctx, &dynamodb.ExecuteStatementInput{Statement: &statement, Parameters: key})
+	}
+	insert := "INSERT INTO Music VALUE {'Artist': ?, 'Year': ?, 'Title': 'Tea for Two'}"
+	must(run(insert))
+	_, err := run(insert)
+	var duplicate *types.DuplicateItemException
+	check("inserted twice", errors.As(err, &duplicate), true)
+	selected := must(run("SELECT Title FROM Music WHERE Artist = ? AND Year = ?"))
+	check("selected", song(selected.Items[0]), Song{Title: "Tea for Two"})
+}
+
 func deleteTable(db *dynamodb.Client) {
 	deleted := must(db.DeleteTable(ctx, &dynamodb.DeleteTableInput{TableName: music})).TableDescription
 	check("status at once", deleted.TableStatus, types.TableStatusDeleting)
@@ -471,6 +486,7 @@ func main() {
 	items(db)
 	batches(db)
 	queries(db)
+	statements(db)
 	refusals(db)
 	deleteTable(db)
 	fmt.Printf("aws-sdk-go-v2 %s: %d checks passed\n", aws.SDKVersion, checks)

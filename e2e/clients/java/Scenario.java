@@ -45,6 +45,7 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeDefinition;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.BillingMode;
 import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedException;
+import software.amazon.awssdk.services.dynamodb.model.DuplicateItemException;
 import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
 import software.amazon.awssdk.services.dynamodb.model.KeySchemaElement;
 import software.amazon.awssdk.services.dynamodb.model.KeyType;
@@ -85,6 +86,7 @@ public final class Scenario {
         scenario.createTable();
         scenario.items();
         scenario.batches();
+        scenario.statements();
         scenario.refusals();
         scenario.deleteTable();
         scenario.beans();
@@ -230,6 +232,18 @@ public final class Scenario {
         db.batchWriteItem(request -> request.requestItems(Map.of(MUSIC, deletes)));
         var left = db.scan(request -> request.tableName(MUSIC).select(Select.COUNT).consistentRead(true));
         check("scan after", left.count(), 0);
+    }
+
+    /** Writes and reads by PartiQL. */
+    private void statements() {
+        var key = List.of(fromS("O'Day"), fromN("1958"));
+        Runnable insert = () -> db.executeStatement(request -> request
+                .statement("INSERT INTO Music VALUE {'Artist': ?, 'Year': ?, 'Plays': 1}").parameters(key));
+        insert.run();
+        refused("inserted twice", DuplicateItemException.class, insert);
+        var selected = db.executeStatement(request -> request
+                .statement("SELECT Plays FROM Music WHERE Artist = ? AND Year = ?").parameters(key));
+        check("selected", selected.items(), List.of(Map.of("Plays", fromN("1"))));
     }
 
     /** The errors that programs branch on. */

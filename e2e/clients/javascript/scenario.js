@@ -25,6 +25,7 @@ import {
   BatchWriteCommand,
   DeleteCommand,
   DynamoDBDocumentClient,
+  ExecuteStatementCommand,
   GetCommand,
   NumberValue,
   PutCommand,
@@ -305,6 +306,16 @@ async function queries() {
   await waitUntilTableNotExists({ client, ...PATIENCE }, Shows);
 }
 
+/** Writes and reads by PartiQL. */
+async function statements() {
+  const run = (Statement) => documents.send(new ExecuteStatementCommand({ Statement, Parameters: ["O'Day", 1958] }));
+  const insert = "INSERT INTO Music VALUE {'Artist': ?, 'Year': ?, 'Tags': <<'jazz'>>}";
+  await run(insert);
+  check("inserted twice", (await refusal(run(insert))).name, "DuplicateItemException");
+  const { Items } = await run("SELECT Tags FROM Music WHERE Artist = ? AND Year = ?");
+  check("selected", Items, [{ Tags: new Set(["jazz"]) }]);
+}
+
 /** The errors that programs branch on. */
 async function refusals() {
   const Key = { Artist: "Nobody", Year: 1 };
@@ -330,6 +341,7 @@ await createTable();
 await items();
 await batches();
 await queries();
+await statements();
 await refusals();
 await deleteTable();
 const manifest = JSON.parse(readFileSync(new URL("package.json", import.meta.url)));

@@ -29,6 +29,7 @@ mod random_operations;
 mod released;
 mod rolling_restart;
 mod splits;
+mod statements;
 mod streams;
 mod suites;
 mod table_settings;

@@ -60,6 +60,9 @@ pub async fn check(
     let mut checked = match here.view(|picture| request.validate(&picture.catalog, here.service()))
     {
         Err(error) if may_be_behind(here, &error) => Box::pin(check_again(here, sent, error)).await,
+        Ok(ItemWork::Statements(work)) if work.pending.lacks_table() && !here.is_alone() => {
+            Box::pin(check_again(here, sent, ApiError::table_not_found())).await
+        }
         checked => checked,
     };
     if let Ok(ItemWork::TransactWrite(transaction)) = &mut checked {
@@ -88,6 +91,7 @@ pub async fn carry_out(here: &impl Environment, work: ItemWork) -> Result<Reply,
         ItemWork::TransactGet(transaction) => {
             Box::pin(transactions::get(here, &transaction)).await.map(Reply::TransactGetItems)
         }
+        ItemWork::Statements(work) => Box::pin(crate::statements::carry_out(here, work)).await,
     }
 }
 

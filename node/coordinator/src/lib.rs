@@ -32,6 +32,7 @@ pub mod operators;
 pub mod serve;
 mod shared;
 pub mod splits;
+pub mod statements;
 pub mod tables;
 pub mod throughput;
 pub mod transactions;

@@ -6,6 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use stator_model::{NodeId, PartitionId};
 
 use crate::archive::Archives;
+use crate::statements::Plans;
 use crate::throughput::Accounts;
 use crate::transactions::Transactions;
 use crate::unfinished::Unfinished;
@@ -25,6 +26,8 @@ pub struct Shared {
     pub archives: Archives,
     /// What is left to do of transactions.
     pub transactions: Transactions,
+    /// What PartiQL statements have become.
+    pub plans: Plans,
 }
 
 impl Shared {

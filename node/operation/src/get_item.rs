@@ -160,12 +160,17 @@ impl fmt::Debug for GetItem {
 /// What GetItem answers. An item that is not there has no member.
 #[derive(Clone)]
 pub struct Output {
-    item: Option<SharedItem>,
-    units: CapacityUnits,
+    pub(crate) item: Option<SharedItem>,
+    pub(crate) units: CapacityUnits,
     charge: Charge,
 }
 
 impl Output {
+    /// Bytes of the item.
+    pub fn bytes(&self) -> usize {
+        self.item.as_ref().map_or(0, |item| item.size().0 as usize)
+    }
+
     /// Writes the body.
     pub fn write_json(&self, writer: &mut JsonWriter) {
         writer.object(|reply| {

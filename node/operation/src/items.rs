@@ -7,6 +7,7 @@ use stator_model::TableDescription;
 use stator_protocol::ApiError;
 
 use crate::batch_write_item::BatchWriteItem;
+use crate::statement::{StatementRequest, Statements};
 use crate::table::serving;
 use crate::transaction::get::TransactGet;
 use crate::transaction::write::TransactWrite;
@@ -39,6 +40,8 @@ pub enum ItemRequest {
     TransactWriteItems(transact_write_items::Input),
     /// TransactGetItems.
     TransactGetItems(transact_get_items::Input),
+    /// Any operation with PartiQL statements.
+    Statements(StatementRequest),
 }
 
 /// What a request about items comes to.
@@ -54,6 +57,8 @@ pub enum ItemWork {
     TransactWrite(Box<TransactWrite>),
     /// Reads at one moment.
     TransactGet(TransactGet),
+    /// PartiQL statements that stand each for itself.
+    Statements(Statements),
 }
 
 impl ItemRequest {
@@ -62,6 +67,7 @@ impl ItemRequest {
         match self {
             Self::Query(input) => Some((input.table(), input.index()?)),
             Self::Scan(input) => Some((input.table(), input.index()?)),
+            Self::Statements(request) => request.index(),
             Self::PutItem(_)
             | Self::UpdateItem(_)
             | Self::DeleteItem(_)
@@ -83,6 +89,7 @@ impl ItemRequest {
             Self::DeleteItem(input) => input.precondition.asks_much(),
             Self::Query(input) => input.asks_much(),
             Self::Scan(input) => input.asks_much(),
+            Self::Statements(request) => request.asks_much(),
             Self::TransactWriteItems(input) => input.asks_much(),
             Self::TransactGetItems(_)
             | Self::BatchWriteItem(_)
@@ -98,6 +105,7 @@ impl ItemRequest {
     pub fn validate(self, catalog: &Catalog, service: &ServiceInfo) -> Result<ItemWork, ApiError> {
         let table = |reference: &TableReference| serving(catalog, service, reference);
         Ok(match self {
+            Self::Statements(request) => ItemWork::Statements(request.validate(catalog, service)?),
             Self::PutItem(input) => {
                 let table = table(input.table())?;
                 ItemWork::Write(Box::new(ItemCommand::Put(input.validate(table)?)))

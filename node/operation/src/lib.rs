@@ -57,6 +57,7 @@ mod request;
 pub mod scaling;
 pub mod scan;
 mod settings;
+pub mod statement;
 pub mod streams;
 mod table;
 pub mod tag_resource;
@@ -155,6 +156,10 @@ pub enum Operation {
     TransactWriteItems,
     /// TransactGetItems.
     TransactGetItems,
+    /// ExecuteStatement.
+    ExecuteStatement,
+    /// BatchExecuteStatement.
+    BatchExecuteStatement,
     /// ListStreams.
     ListStreams,
     /// DescribeStream.
@@ -176,6 +181,8 @@ pub enum Kind {
     Read,
     /// Writes items.
     Write,
+    /// Reads or writes items, as its PartiQL statements say.
+    Statement,
     /// Reads or changes tables.
     Control,
 }
@@ -191,7 +198,7 @@ pub struct OperationSpec {
     pub name: &'static str,
     /// What it does.
     pub kind: Kind,
-    /// The permission that it needs.
+    /// The permission that it needs. Each PartiQL statement needs one of its own, such as `dynamodb:PartiQLSelect`.
     pub action: &'static str,
 }
 
@@ -450,6 +457,20 @@ pub const OPERATIONS: &[OperationSpec] = &[
         action: "dynamodb:TransactGetItems",
     },
     OperationSpec {
+        operation: Operation::ExecuteStatement,
+        service: Service::DynamoDb,
+        name: "ExecuteStatement",
+        kind: Kind::Statement,
+        action: "dynamodb:PartiQL*",
+    },
+    OperationSpec {
+        operation: Operation::BatchExecuteStatement,
+        service: Service::DynamoDb,
+        name: "BatchExecuteStatement",
+        kind: Kind::Statement,
+        action: "dynamodb:PartiQL*",
+    },
+    OperationSpec {
         operation: Operation::ListStreams,
         service: Service::Streams,
         name: "ListStreams",
@@ -591,7 +612,8 @@ mod tests {
                 Service::Scaling => ("AnyScaleFrontendService", "application-autoscaling"),
             };
             assert_eq!(named(&format!("{service}.{}", spec.name)), Ok(spec.operation));
-            assert_eq!(spec.action, format!("{prefix}:{}", spec.name));
+            let action = if spec.kind == Kind::Statement { "PartiQL*" } else { spec.name };
+            assert_eq!(spec.action, format!("{prefix}:{action}"));
             assert!(!unbuilt::of(spec.service).contains(&spec.name));
         }
     }

@@ -4,12 +4,15 @@
 //! so many items, or with the item that makes it 1 MB; it then says with which item it ended, even if
 //! nothing follows. It is of a table's items, or of the entries of one of its indexes. What those of a local index
 //! lack is in the items, which lie in the same partition and are read with them if they are wanted.
+//!
+//! The page of a SELECT may go over several ranges, one after the other. Each is charged as a Query of its own.
 
 mod shown;
 mod subject;
 
 use std::fmt;
 
+use bytes::Bytes;
 use stator_model::{AttributeMap, ItemSize, KeyRange, SharedItem};
 use stator_protocol::JsonWriter;
 
@@ -67,6 +70,10 @@ pub struct Page {
     charge: Charge,
     /// All that could be on this page or a later one.
     asked: KeyRange,
+    /// The ranges that come after that one, the next one last.
+    later: Vec<KeyRange>,
+    /// The bytes of the ranges before it, and their units.
+    earlier: (usize, CapacityUnits),
 }
 
 impl fmt::Debug for Page {
@@ -80,14 +87,14 @@ impl fmt::Debug for Page {
 #[derive(Clone)]
 pub struct Paged {
     /// `None` if they were only counted.
-    items: Option<Vec<SharedItem>>,
+    pub(crate) items: Option<Vec<SharedItem>>,
     /// How many there are.
     count: u64,
     /// How many were looked at.
     scanned: u64,
     /// The key of the last of them, if the next page begins behind it.
-    last_key: Option<AttributeMap>,
-    consumed: Consumed,
+    pub(crate) last_key: Option<AttributeMap>,
+    pub(crate) consumed: Consumed,
     charge: Charge,
 }
 
@@ -118,7 +125,20 @@ impl Page {
             behind: CapacityUnits::default(),
             last: None,
             charge: wanted.charge,
+            later: Vec::new(),
+            earlier: (0, CapacityUnits::default()),
         }
+    }
+
+    /// A page over these ranges, which share no key. `wanted` is given the first one.
+    pub(crate) fn of_ranges(
+        ranges: Vec<KeyRange>,
+        wanted: impl FnOnce(KeyRange) -> Wanted,
+    ) -> Self {
+        let mut later: Vec<_> = ranges.into_iter().rev().filter(|it| !it.is_empty()).collect();
+        let nothing = || KeyRange { start: Bytes::new(), end: Some(Bytes::new()) };
+        let first = later.pop().unwrap_or_else(nothing);
+        Self { later, ..Self::new(wanted(first)) }
     }
 
     pub(crate) fn part(&self) -> Option<Part> {
@@ -145,8 +165,22 @@ impl Page {
             }
         }
         if !self.room.is_used_up() {
-            self.left = rest(left, range, found.unseen, self.order);
+            self.left = rest(left, range, found.unseen, self.order).or_else(|| self.next_range());
         }
+    }
+
+    /// Goes on to the next range, if there is one.
+    fn next_range(&mut self) -> Option<KeyRange> {
+        self.asked = self.later.pop()?;
+        self.earlier = (self.bytes, self.units());
+        Some(self.asked.clone())
+    }
+
+    /// The units of all ranges so far.
+    fn units(&self) -> CapacityUnits {
+        let (bytes, mut units) = self.earlier;
+        units += CapacityUnits::of_read(ItemSize::from_bytes(self.bytes - bytes), self.consistent);
+        units
     }
 
     /// Takes a row in, if it passes.
@@ -184,6 +218,9 @@ impl Page {
     /// bound of a closed range.
     fn may_have_more(&self, key: &AttributeMap) -> bool {
         let Ok(last) = self.subject.start(key) else { return true };
+        if !self.later.is_empty() || !self.asked.contains(&last) {
+            return true;
+        }
         match self.order {
             Order::Ascending => {
                 let end = KeyRange::of_prefix(last.as_bytes()).end;
@@ -194,9 +231,7 @@ impl Page {
     }
 
     pub(crate) fn finish(self) -> Paged {
-        let size = ItemSize::from_bytes(self.bytes);
-        let units = CapacityUnits::of_read(size, self.consistent);
-        let consumed = self.subject.consumed(units, self.behind);
+        let consumed = self.subject.consumed(self.units(), self.behind);
         let ends_early = self.room.is_used_up() || self.left.is_some();
         let last = self.last.as_ref().filter(|_| ends_early);
         let last_key = last.map(|last| self.subject.key_of(last));

@@ -27,6 +27,7 @@ use crate::projected::worded;
 use crate::read::Order;
 use crate::{TableReference, keys};
 
+pub(crate) use conditions::range_of;
 use conditions::{Asked as AskedKeys, Conditions};
 
 /// A body, as it was read.

@@ -9,6 +9,7 @@ use crate::backups::{
     restore_table_from_backup, restore_table_to_point_in_time, update_continuous_backups,
 };
 use crate::page::Paged;
+use crate::statement::{self, StatementRequest};
 use crate::streams::{describe_stream, get_records, get_shard_iterator, list_streams};
 use crate::transaction::{self, transact_get_items, transact_write_items};
 use crate::{
@@ -148,6 +149,12 @@ impl Request {
                 let input = get_shard_iterator::Input::parse(body)?;
                 Self::Stream(StreamRequest::GetShardIterator(input))
             }
+            Operation::ExecuteStatement => {
+                StatementRequest::One(statement::execute::Input::parse(body)?.into()).into()
+            }
+            Operation::BatchExecuteStatement => {
+                StatementRequest::Batch(statement::batch::Input::parse(body)?).into()
+            }
             Operation::Transfer(operation) => transfer::parse(operation, body)?,
             Operation::Scaling(operation) => scaling::parse(operation, body)?,
             Operation::GetRecords => {
@@ -203,8 +210,9 @@ impl Request {
 
     /// Whether the answer may be many times larger than the request: a node should not make many
     /// at once.
-    pub const fn may_answer_much(&self) -> bool {
+    pub fn may_answer_much(&self) -> bool {
         match self {
+            Self::Items(ItemRequest::Statements(request)) => request.reads(),
             Self::Items(
                 ItemRequest::TransactGetItems(_)
                 | ItemRequest::BatchGetItem(_)
@@ -279,6 +287,8 @@ pub enum Reply {
     TransactWriteItems(transaction::write::Output),
     /// TransactGetItems.
     TransactGetItems(transaction::get::Output),
+    /// Any operation with PartiQL statements.
+    Statements(statement::Output),
     /// ListStreams.
     ListStreams(list_streams::Output),
     /// DescribeStream.
@@ -315,6 +325,7 @@ impl Reply {
             Self::Page(page) => page.write_json(writer),
             Self::TransactWriteItems(output) => output.write_json(writer),
             Self::TransactGetItems(output) => output.write_json(writer),
+            Self::Statements(output) => output.write_json(writer),
             Self::ListStreams(output) => output.write_json(writer),
             Self::DescribeStream(output) => output.write_json(writer),
             Self::GetShardIterator(output) => output.write_json(writer),

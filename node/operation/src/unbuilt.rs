@@ -21,7 +21,6 @@ const SCALING: &[&str] = &[
 ];
 
 const DYNAMODB: &[&str] = &[
-    "BatchExecuteStatement",
     "CancelBulkOperation",
     "CreateGlobalTable",
     "DeleteResourcePolicy",
@@ -33,7 +32,6 @@ const DYNAMODB: &[&str] = &[
     "DescribeTableReplicaAutoScaling",
     "DisableKinesisStreamingDestination",
     "EnableKinesisStreamingDestination",
-    "ExecuteStatement",
     "ExecuteTransaction",
     "GetResourcePolicy",
     "ListBulkOperations",

@@ -184,6 +184,11 @@ impl ApiError {
         Self { code, message, detail: item.map(Detail::Item).map(Box::new), reason: None }
     }
 
+    /// An INSERT of a key that an item has.
+    pub fn duplicate_item() -> Self {
+        Self::new(ErrorCode::DuplicateItemException, "Duplicate primary key exists in table")
+    }
+
     /// An item collection that would grow beyond its limit.
     pub fn collection_too_large() -> Self {
         Self::new(ErrorCode::ItemCollectionSizeLimitExceededException, "Collection size exceeded.")

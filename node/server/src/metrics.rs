@@ -10,6 +10,7 @@ mod archive;
 mod capacity;
 mod log;
 mod replica;
+mod statements;
 mod store;
 
 use std::sync::Arc;
@@ -28,6 +29,7 @@ pub(crate) use self::archive::ArchiveMetrics;
 pub(crate) use self::capacity::Capacity;
 pub(crate) use self::log::{LogMetrics, MeteredDir};
 pub(crate) use self::replica::{ReplicaMetrics, Replicas};
+pub(crate) use self::statements::StatementPlans;
 pub(crate) use self::store::StoreMetrics;
 
 /// Upper bounds in seconds: from a cached read to the longest that a client waits.

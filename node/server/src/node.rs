@@ -50,7 +50,9 @@ use self::space::{Forecast, Space};
 use self::threads::{Incoming, Outgoing, Parts, Picture, Threads};
 use crate::cli::Storage;
 use crate::manifests::Owners;
-use crate::metrics::{ArchiveMetrics, Capacity, Metrics, NodeMetrics, ReplicaMetrics, Replicas};
+use crate::metrics::{
+    ArchiveMetrics, Capacity, Metrics, NodeMetrics, ReplicaMetrics, Replicas, StatementPlans,
+};
 use crate::{clock, peer, random};
 
 pub(crate) use self::environment::PARTITIONS;
@@ -225,6 +227,8 @@ impl Node {
         metrics.registry.register(Box::new(Replicas::new(look.clone())?))?;
         let archive_metrics =
             ArchiveMetrics::register(&metrics.registry, look.clone(), Arc::clone(&shared))?;
+        let plans = StatementPlans::new(look.clone(), Arc::clone(&shared))?;
+        metrics.registry.register(Box::new(plans))?;
         metrics.registry.register(Box::new(Capacity::new(look, shared.accounts.clone())?))?;
         let node = Self {
             id,

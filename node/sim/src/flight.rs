@@ -75,6 +75,7 @@ fn table_of(work: &ItemWork) -> Option<TableId> {
         ItemWork::TransactGet(transaction) => {
             transaction.first_looks(false).next().map(|part| part.table)
         }
+        ItemWork::Statements(work) => work.plans.first().map(|(table, _)| *table),
     }
 }
 

@@ -6,6 +6,7 @@ mod key_condition;
 mod model;
 mod projection;
 mod session;
+mod statement;
 mod support;
 mod update;
 mod wire;

@@ -41,7 +41,8 @@ impl Conditions {
     }
 }
 
-fn range_of(test: Test) -> SortRange {
+/// The sort keys that pass a test.
+pub(crate) fn range_of(test: Test) -> SortRange {
     match test {
         KeyTest::Equal(value) => SortRange::Equal(value),
         KeyTest::Less(value) => SortRange::Less(value),

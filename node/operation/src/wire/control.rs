@@ -116,6 +116,8 @@ impl Operation {
             | Self::Scan
             | Self::TransactWriteItems
             | Self::TransactGetItems
+            | Self::ExecuteStatement
+            | Self::BatchExecuteStatement
             | Self::ListStreams
             | Self::DescribeStream
             | Self::GetShardIterator

@@ -24,7 +24,7 @@ pub(super) struct RefusalMessage {
 }
 
 /// The codes by their numbers, counted from 1.
-const CODES: [ErrorCode; 36] = [
+const CODES: [ErrorCode; 37] = [
     ErrorCode::ValidationException,
     ErrorCode::SerializationException,
     ErrorCode::UnknownOperationException,
@@ -61,6 +61,7 @@ const CODES: [ErrorCode; 36] = [
     ErrorCode::TransactionCanceledException,
     ErrorCode::TransactionInProgressException,
     ErrorCode::IdempotentParameterMismatchException,
+    ErrorCode::DuplicateItemException,
 ];
 
 /// A number that no code loses when the catalogue grows.
@@ -102,6 +103,7 @@ const fn number(code: ErrorCode) -> u32 {
         ErrorCode::TransactionCanceledException => 34,
         ErrorCode::TransactionInProgressException => 35,
         ErrorCode::IdempotentParameterMismatchException => 36,
+        ErrorCode::DuplicateItemException => 37,
     }
 }
 

@@ -6,5 +6,6 @@ mod legacy;
 mod property;
 mod restores;
 mod session;
+mod statements;
 mod wire;
 mod world;

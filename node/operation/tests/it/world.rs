@@ -24,6 +24,7 @@ use stator_model::{
 };
 use stator_operation::expire_item::{ExpireItem, ExpiryWrites};
 use stator_operation::read::{Order, Part, PartContent, Place, Row, Rows, Source, Walk};
+use stator_operation::statement::{Statements, Step};
 use stator_operation::wire::{self, ReadAnswer, WriteAnswer};
 use stator_operation::{
     Alteration, Current, DescribedTable, EntryWrite, ItemCommand, ItemWork, ItemWrite, LocalWrites,
@@ -245,6 +246,13 @@ impl World {
                     self.transact_write(&it).map(Reply::TransactWriteItems)
                 }
                 ItemWork::TransactGet(it) => self.transact_get(&it).map(Reply::TransactGetItems),
+                ItemWork::Statements(Statements { steps, pending, .. }) => {
+                    let run = |step| match step {
+                        Step::Write(command) => self.write(&command).map(Reply::Written),
+                        Step::Read(command) => self.read(command),
+                    };
+                    pending.reply(steps.into_iter().map(run).collect())
+                }
             },
         }
     }

@@ -49,6 +49,8 @@ pub enum ErrorCode {
     ResourceInUseException,
     /// Too many tables, or too many changes of tables at once.
     LimitExceededException,
+    /// An INSERT of a key that an item has.
+    DuplicateItemException,
     /// A write whose condition does not hold.
     ConditionalCheckFailedException,
     /// A write of an item that a transaction holds.
@@ -114,6 +116,7 @@ impl ErrorCode {
             Self::ImportConflictException => "ImportConflictException",
             Self::ResourceInUseException => "ResourceInUseException",
             Self::LimitExceededException => "LimitExceededException",
+            Self::DuplicateItemException => "DuplicateItemException",
             Self::ConditionalCheckFailedException => "ConditionalCheckFailedException",
             Self::TransactionConflictException => "TransactionConflictException",
             Self::TransactionCanceledException => "TransactionCanceledException",
@@ -161,6 +164,7 @@ impl ErrorCode {
             | Self::ExportConflictException
             | Self::ImportNotFoundException
             | Self::ImportConflictException
+            | Self::DuplicateItemException
             | Self::ResourceInUseException
             | Self::LimitExceededException
             | Self::ConditionalCheckFailedException
@@ -200,6 +204,7 @@ impl ErrorCode {
             | Self::ExportConflictException
             | Self::ImportNotFoundException
             | Self::ImportConflictException
+            | Self::DuplicateItemException
             | Self::ResourceInUseException
             | Self::LimitExceededException
             | Self::ConditionalCheckFailedException
@@ -247,6 +252,7 @@ impl ErrorCode {
             | Self::ExportConflictException
             | Self::ImportNotFoundException
             | Self::ImportConflictException
+            | Self::DuplicateItemException
             | Self::ResourceInUseException
             | Self::LimitExceededException
             | Self::ConditionalCheckFailedException
@@ -289,6 +295,7 @@ impl ErrorCode {
             | Self::ExportConflictException
             | Self::ImportNotFoundException
             | Self::ImportConflictException
+            | Self::DuplicateItemException
             | Self::ResourceInUseException
             | Self::LimitExceededException
             | Self::ConditionalCheckFailedException

@@ -51,6 +51,7 @@ fn command(cluster: &Cluster, operation: Operation, body: &str) -> ReadCommand {
         ItemWork::Read(command) => command,
         ItemWork::Write(_)
         | ItemWork::Batch(_)
+        | ItemWork::Statements(_)
         | ItemWork::TransactWrite(_)
         | ItemWork::TransactGet(_) => panic!("{body}"),
     }

@@ -59,6 +59,7 @@ fn command(catalog: &Catalog) -> Box<ItemCommand> {
         ItemWork::Write(command) => command,
         ItemWork::Batch(_)
         | ItemWork::Read(_)
+        | ItemWork::Statements(_)
         | ItemWork::TransactWrite(_)
         | ItemWork::TransactGet(_) => panic!("a write"),
     }
@@ -74,6 +75,7 @@ fn read(catalog: &Catalog, operation: Operation, members: &str) -> ReadRoute {
         ItemWork::Read(command) => ReadRoute::new(command, DEADLINE),
         ItemWork::Batch(_)
         | ItemWork::Write(_)
+        | ItemWork::Statements(_)
         | ItemWork::TransactWrite(_)
         | ItemWork::TransactGet(_) => panic!("a read"),
     }
@@ -337,6 +339,7 @@ fn command_of(catalog: &Catalog, operation: Operation, members: &str) -> Box<Ite
         ItemWork::Write(command) => command,
         ItemWork::Batch(_)
         | ItemWork::Read(_)
+        | ItemWork::Statements(_)
         | ItemWork::TransactWrite(_)
         | ItemWork::TransactGet(_) => panic!("a write"),
     }

@@ -66,7 +66,7 @@ fn labels(line: &str) -> Vec<String> {
     names.filter(|name| name != "le").collect()
 }
 
-/// A node that has made a table, written and read it, and refused a write.
+/// A node that has made a table, written and read it, refused a write, and run statements.
 fn busy_node() -> (tempfile::TempDir, Process, SocketAddr) {
     let directory = tempfile::tempdir().expect("a directory");
     let mut process = Process::start(directory.path(), &[]);
@@ -88,6 +88,11 @@ fn busy_node() -> (tempfile::TempDir, Process, SocketAddr) {
     }
     client.send(put_item("absent", "k", 100));
     assert_eq!(client.response().status, "HTTP/1.1 400 Bad Request");
+    for condition in ["k = 'k0'", "k IN ['k0', 'k1']", "v = 1", "v = 2"] {
+        let body = format!(r#"{{"Statement":"SELECT * FROM {TABLE} WHERE {condition}"}}"#);
+        client.send(call("ExecuteStatement", &body));
+        assert_eq!(client.response().status, "HTTP/1.1 200 OK");
+    }
     (directory, process, admin)
 }
 
@@ -114,6 +119,10 @@ fn counts_move_with_what_is_done() {
         (r#"stator_replica_table_items{table="music"}"#, puts),
         // Two attributes of one byte's name each, keys of two bytes, values of 100.
         (r#"stator_replica_table_bytes{table="music"}"#, puts * 104.0),
+        (r#"stator_server_statements_total{plan="GetItem",table="music"}"#, 1.0),
+        (r#"stator_server_statements_total{plan="Query",table="music"}"#, 1.0),
+        (r#"stator_server_statements_total{plan="Scan",table="music"}"#, 2.0),
+        (r#"stator_server_statements_total{plan="PutItem",table="music"}"#, 0.0),
         ("stator_replica_tables", 1.0),
         ("stator_replica_partitions", 2.0),
         ("stator_replica_partitions_serving", 2.0),

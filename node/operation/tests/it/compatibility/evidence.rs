@@ -58,7 +58,8 @@ impl Evidence {
         }
         if is_session(file) {
             let link = format!("[{}](../{file})", session_name(file));
-            let texts = lines.iter().filter_map(|line| answered(line));
+            let texts =
+                lines.iter().flat_map(|line| answered(line).into_iter().chain(of_members(line)));
             self.answers.extend(texts.map(|text| (text, link.clone())));
         }
     }
@@ -136,6 +137,13 @@ fn answered(line: &str) -> Option<String> {
     let body: Value = serde_json::from_str(&format!("{{{body}")).ok()?;
     let text = body.get("message").or_else(|| body.get("Message"))?.as_str()?;
     Some(text.to_owned())
+}
+
+/// The texts of the statements that have failed, in an answer of BatchExecuteStatement.
+fn of_members(line: &str) -> Vec<String> {
+    let body = line.strip_prefix("200 ").and_then(|body| serde_json::from_str::<Value>(body).ok());
+    let responses = body.iter().filter_map(|body| body.get("Responses")?.as_array()).flatten();
+    responses.filter_map(|it| Some(it.pointer("/Error/Message")?.as_str()?.to_owned())).collect()
 }
 
 /// A text without what is put before texts of its kind.

@@ -138,6 +138,8 @@ fn base(operation: &str) -> Value {
         "TransactGetItems" => {
             json!({"TransactItems": [{"Get": {"TableName": "table", "Key": key}}]})
         }
+        "ExecuteStatement" => json!({"Statement": "SELECT * FROM music"}),
+        "BatchExecuteStatement" => json!({"Statements": [base("ExecuteStatement")]}),
         "TagResource" => json!({"ResourceArn": arn, "Tags": [{"Key": "a", "Value": "b"}]}),
         "UntagResource" => json!({"ResourceArn": arn, "TagKeys": ["a"]}),
         "ListTagsOfResource" => json!({"ResourceArn": arn}),

@@ -1,0 +1,85 @@
+//! PartiQL statements. Each is an ordinary write or read; those of a batch run side by side.
+
+use std::collections::HashMap;
+use std::future::ready;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use stator_catalog::Catalog;
+use stator_model::TableId;
+use stator_operation::Reply;
+use stator_operation::statement::{Plan, Statements, Step};
+use stator_protocol::ApiError;
+
+use crate::unfinished::Room;
+use crate::{Environment, items};
+
+/// Carries statements out.
+///
+/// # Errors
+/// What the client gets instead.
+pub(crate) async fn carry_out(
+    here: &impl Environment,
+    Statements { steps, plans, pending }: Statements,
+) -> Result<Reply, ApiError> {
+    count(here, &plans);
+    let waits = steps.len() > 1;
+    let done = here.all(steps.into_iter().map(|step| run(here, step, waits)).collect()).await;
+    let (results, _rooms): (Vec<_>, Vec<_>) = done.into_iter().unzip();
+    pending.reply(results)
+}
+
+/// Counts the plans of statements.
+pub(crate) fn count(here: &impl Environment, plans: &[(TableId, Plan)]) {
+    here.view(|picture| here.shared().plans.count(plans, &picture.catalog));
+}
+
+/// Does one step. An item that it reads takes room, if it `waits` for other steps.
+async fn run(
+    here: &impl Environment,
+    step: Step,
+    waits: bool,
+) -> (Result<Reply, ApiError>, Room<'_>) {
+    let mut room = here.shared().unfinished.room();
+    let result = match step {
+        Step::Write(command) => items::write(here, command).await.map(Reply::Written),
+        Step::Read(command) => items::read(here, command).await,
+    };
+    // The other steps hold room too, so this one does not wait for any.
+    if let (true, Ok(Reply::GetItem(found))) = (waits, &result)
+        && !room.grow(found.bytes(), || ready(())).await
+    {
+        return (Err(ApiError::unavailable()), room);
+    }
+    (result, room)
+}
+
+/// How many statements of each plan this node has run for its clients, by table.
+#[derive(Debug, Default)]
+pub struct Plans(Mutex<HashMap<TableId, Counts>>);
+
+/// In the order of [`Plan::ALL`].
+type Counts = [u64; Plan::ALL.len()];
+
+impl Plans {
+    /// Each plan with its count for this table; nothing if the table has had no statement.
+    pub fn of(&self, table: TableId) -> impl Iterator<Item = (Plan, u64)> + use<> {
+        let counts = self.tables().get(&table).copied();
+        Plan::ALL.into_iter().zip(counts.into_iter().flatten())
+    }
+
+    fn count(&self, plans: &[(TableId, Plan)], catalog: &Catalog) {
+        let mut tables = self.tables();
+        for (table, plan) in plans {
+            if !tables.contains_key(table) {
+                // Tables that are gone make room.
+                tables.retain(|known, _| catalog.table(known).is_some());
+            }
+            let counts = tables.entry(*table).or_default().iter_mut().zip(Plan::ALL);
+            counts.for_each(|(count, of)| *count += u64::from(of == *plan));
+        }
+    }
+
+    fn tables(&self) -> MutexGuard<'_, HashMap<TableId, Counts>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
