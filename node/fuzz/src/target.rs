@@ -42,6 +42,9 @@ const MIB: u64 = 1 << 20;
 /// Paths are compared while they are read: that takes up to 3 MiB for the 4 KB that an expression may have.
 const PATHS: Memory = Memory { base: 4 * MIB, each: 64 };
 
+/// A statement may be twice as long as an expression.
+const STATEMENTS: Memory = Memory { base: 8 * MIB, each: 128 };
+
 /// Every target.
 pub static TARGETS: &[Target] = &[
     Target {
@@ -64,6 +67,20 @@ pub static TARGETS: &[Target] = &[
         run: targets::requests::read,
         seeds: Seeds::Requests(Kind::Read),
         memory: Memory { base: 512 * KIB, each: 64 },
+    },
+    Target {
+        name: "statement-requests",
+        about: "bodies of the operations with PartiQL statements, evaluated against tables",
+        run: targets::requests::statements,
+        seeds: Seeds::Requests(Kind::Statement),
+        memory: STATEMENTS,
+    },
+    Target {
+        name: "statements",
+        about: "PartiQL statements with their parameters, run on tables by way of another node",
+        run: targets::statements::run,
+        seeds: Seeds::Expressions(&["statement"]),
+        memory: STATEMENTS,
     },
     Target {
         name: "conditions",

@@ -8,4 +8,5 @@ pub(crate) mod log;
 pub(crate) mod manifests;
 pub(crate) mod records;
 pub(crate) mod requests;
+pub(crate) mod statements;
 pub(crate) mod values;

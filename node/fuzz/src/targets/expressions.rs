@@ -26,15 +26,15 @@ const MORE_WORDS: usize = 1024;
 /// elements, and an error may have two paths.
 const REPEATED: usize = 2 * 32;
 
-struct Case<'a> {
+pub(super) struct Case<'a> {
     /// The length of the whole input.
     bytes: usize,
     settings: BTreeMap<&'a str, &'a str>,
-    text: &'a str,
+    pub(super) text: &'a str,
 }
 
 impl<'a> Case<'a> {
-    fn read(input: &'a [u8]) -> Option<Self> {
+    pub(super) fn read(input: &'a [u8]) -> Option<Self> {
         let bytes = input.len();
         let input = std::str::from_utf8(input).ok()?;
         let (settings, text) = match input.split_once("\n> ") {
@@ -49,7 +49,7 @@ impl<'a> Case<'a> {
         self.settings.get(name).copied().filter(|value| !value.is_empty())
     }
 
-    fn attributes(&self, name: &str) -> Option<Item> {
+    pub(super) fn attributes(&self, name: &str) -> Option<Item> {
         item(self.setting(name)?)
     }
 

@@ -65,6 +65,10 @@ pub(crate) fn read(input: &[u8]) {
     play(input, Kind::Read);
 }
 
+pub(crate) fn statements(input: &[u8]) {
+    play(input, Kind::Statement);
+}
+
 /// Answers the requests of one kind.
 fn play(input: &[u8], kind: Kind) {
     let Ok(text) = std::str::from_utf8(input) else { return };
@@ -88,11 +92,18 @@ fn world() -> World {
     thread_local! {
         static WORLD: OnceCell<World> = const { OnceCell::new() };
     }
-    WORLD.with(|world| world.get_or_init(furnished).clone())
+    WORLD.with(|world| world.get_or_init(|| furnished(World::new())).clone())
 }
 
-fn furnished() -> World {
-    let mut world = World::new();
+/// The same, where another node does the work on items.
+pub(super) fn forwarding_world() -> World {
+    thread_local! {
+        static WORLD: OnceCell<World> = const { OnceCell::new() };
+    }
+    WORLD.with(|world| world.get_or_init(|| furnished(World::forwarding())).clone())
+}
+
+fn furnished(mut world: World) -> World {
     for Table { name, keys, has_indexes } in TABLES {
         let table = create(name, keys, has_indexes);
         let (status, answer) = world.answer("CreateTable", table.as_bytes());

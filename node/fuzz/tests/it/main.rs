@@ -60,6 +60,25 @@ fn a_batch_of_long_projections_takes_memory_in_proportion_to_its_body() {
 }
 
 #[test]
+fn a_batch_of_the_longest_statements_takes_memory_in_proportion_to_its_body() {
+    let paths = (100..215).map(|number| format!("x{number}{}.b{number}", ".a".repeat(30)));
+    let paths = paths.collect::<Vec<_>>().join(",");
+    let target = Target::find("statement-requests").expect("it is there");
+    for (before, after) in [
+        (format!("SELECT {paths} FROM plain"), String::new()),
+        (format!("UPDATE plain REMOVE {paths}"), String::new()),
+        (format!("UPDATE plain SET a = [{}1]", "1,".repeat(4000)), String::new()),
+        ("SELECT * FROM plain".to_owned(), " AND(a=1 OR a=2)".repeat(500)),
+    ] {
+        let member = |key| format!(r#"{{"Statement":"{before} WHERE pk='{key}'{after}"}}"#);
+        assert!(member(25).len() < 8192, "it is parsed");
+        let members = (0..25).map(member).collect::<Vec<_>>().join(",");
+        let body = format!("BatchExecuteStatement\n{{\"Statements\":[{members}]}}");
+        assert_eq!(Meter::new(target).run(body.as_bytes()), Ok(()), "{} bytes", body.len());
+    }
+}
+
+#[test]
 fn targets_have_names_of_their_own() {
     for target in TARGETS {
         let found = Target::find(target.name).expect("it is there");
