@@ -89,8 +89,8 @@ fn nodes_that_cannot_form_a_cluster_are_refused() {
         FoundingError::NoCommonLevel { node: NodeId::new(2), features: range(1, 1) },
     );
     refused(
-        vec![old(1, "a", range(9, 10))],
-        FoundingError::NoCommonLevel { node: NodeId::new(1), features: range(9, 10) },
+        vec![old(1, "a", range(98, 99))],
+        FoundingError::NoCommonLevel { node: NodeId::new(1), features: range(98, 99) },
     );
 }
 
@@ -100,7 +100,7 @@ fn a_cluster_begins_at_the_highest_level_that_all_nodes_can() {
         let catalog = found(vec![NewNode { features, ..node(1, "a", "") }]).unwrap();
         catalog.meta().unwrap().level
     };
-    assert_eq!(level(range(1, 9)), FeatureRange::SUPPORTED.max());
+    assert_eq!(level(range(1, 99)), FeatureRange::SUPPORTED.max());
     assert_eq!(level(range(1, 1)), FeatureLevel::ONE_NODE);
     let catalog =
         found(vec![node(1, "a", ""), NewNode { features: range(1, 2), ..node(2, "b", "") }]);

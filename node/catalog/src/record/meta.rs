@@ -214,7 +214,7 @@ mod tests {
         assert_eq!(decode(b"\x01\x08\x01\x28\x01\x12\x01x"), field("cluster"));
         let level = |raw| Err(Error::UnknownLevel { level: FeatureLevel::new(raw) });
         assert_eq!(decode(b"\x02\x08\x01\x28\x01"), level(0));
-        assert_eq!(decode(b"\x02\x08\x01\x28\x01\x30\x09"), level(9));
+        assert_eq!(decode(b"\x02\x08\x01\x28\x01\x30\x63"), level(99));
         let first =
             b"\x02\x08\x01\x12\x100123456789abcdef\x18\x07\x20\x01\x28\xac\x02\x30\x01\x38\x05";
         assert_eq!(decode(first), field("level"));
