@@ -26,10 +26,10 @@ use stator_e2e::writers::{PK, SK, number};
 
 const LIMIT: Duration = Duration::from_secs(60);
 /// What items differ in, and the key of both indexes.
-const ROUND: KeyAttribute = KeyAttribute::new("round", 'N');
+pub(crate) const ROUND: KeyAttribute = KeyAttribute::new("round", 'N');
 
 /// The items of a table: the round in which each partition key was written last.
-type Rounds = BTreeMap<u64, u64>;
+pub(crate) type Rounds = BTreeMap<u64, u64>;
 
 /// Puts the items with these partition keys, and notes that.
 async fn write(client: &Client, table: &str, keys: Range<u64>, round: u64, rounds: &mut Rounds) {
@@ -51,7 +51,7 @@ async fn delete(client: &Client, table: &str, keys: Range<u64>, rounds: &mut Rou
 }
 
 /// What a table has, or one of its indexes.
-async fn read(client: &Client, table: &str, index: Option<&str>) -> Rounds {
+pub(crate) async fn read(client: &Client, table: &str, index: Option<&str>) -> Rounds {
     let scan = client.scan().table_name(table).set_index_name(index.map(str::to_owned));
     let pages = scan.consistent_read(index.is_none()).into_paginator();
     let items: Vec<_> = pages.items().send().try_collect().await.expect("it can be read");
@@ -70,7 +70,10 @@ async fn next_second() -> DateTime {
     eventually("the next second", LIMIT, async || (now() > second).then_some(second)).await
 }
 
-async fn enable_recovery(client: &Client, table: &str) -> PointInTimeRecoveryDescription {
+pub(crate) async fn enable_recovery(
+    client: &Client,
+    table: &str,
+) -> PointInTimeRecoveryDescription {
     let update = client.update_continuous_backups().table_name(table);
     let updated = update.point_in_time_recovery_specification(recovery(true)).send().await;
     let described = updated.expect("recovery can be enabled").continuous_backups_description;
@@ -83,7 +86,7 @@ fn recovery(is_enabled: bool) -> PointInTimeRecoverySpecification {
 }
 
 /// The request to restore a table to a second, or else to the latest time.
-fn restore(
+pub(crate) fn restore(
     client: &Client,
     (source, target): (&str, &str),
     second: Option<DateTime>,
@@ -155,7 +158,7 @@ fn keys_only() -> Projection {
 }
 
 /// Makes a table with the indexes `local` and `global`.
-async fn make_indexed(client: &Client, name: &str) {
+pub(crate) async fn make_indexed(client: &Client, name: &str) {
     let create = client.create_table().table_name(name).billing_mode(BillingMode::PayPerRequest);
     let create = create
         .set_attribute_definitions(Some([PK, SK, ROUND].map(KeyAttribute::definition).to_vec()))

@@ -38,4 +38,5 @@ mod throughput;
 mod time_to_live;
 mod tour;
 mod traffic;
+mod transactions;
 mod transfer;
