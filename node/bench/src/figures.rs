@@ -15,6 +15,7 @@ pub mod replicated_writes;
 pub mod scan;
 pub mod start;
 pub mod tables;
+pub mod transactions;
 pub mod work;
 
 use crate::figure::Figure;
@@ -33,6 +34,8 @@ pub const FIGURES: &[Figure] = &[
     archive::CPU,
     archive::LAG,
     archive::RESTORE,
+    transactions::WRITE,
+    transactions::GET,
     hot_item::FIGURE,
     memory::FIGURE,
     scan::FIGURE,
