@@ -60,6 +60,17 @@ groups:
       description: >-
         Its disk fills. Raise storage.size of the NodePool, or delete items: kubectl get nodepools --namespace {{ $labels.namespace }}
       runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations.md#memory-and-disk
+  - alert: StatorTransactionsStuck
+    # A leader ends an abandoned transaction after 5 seconds, if it reaches the row.
+    expr: max by (namespace) (stator_transaction_oldest_intent_seconds) > 60
+    for: 2m
+    labels: {severity: critical}
+    annotations:
+      summary: Transactions in {{ $labels.namespace }} hold items and cannot be decided
+      description: >-
+        These items cannot be written. A partition of the table (transactions) has no leader; start its nodes again:
+        kubectl describe nodepools --namespace {{ $labels.namespace }}
+      runbook_url: https://github.com/stator-db/stator/blob/main/docs/transactions.md#operating
   - alert: StatorArchiveBehind
     # Nodes keep changes for a day, if their disks have room.
     expr: max by (namespace, table) (stator_archive_behind_seconds) > 900

@@ -1,4 +1,4 @@
-//! The README's tour and the restore drill, run as they stand: what a newcomer pastes must work.
+//! The README's tour and the drills of other pages, run as they stand: what a newcomer pastes must work.
 //!
 //! Every fenced block whose info string ends in `tour` is run in order, each in a process of its own.
 //! A `json tour` block is what the block before it must print: one JSON value or several.
@@ -69,18 +69,28 @@ async fn the_tour_of_the_readme_works_as_it_stands() {
     site.assert_quiet();
 }
 
-#[tokio::test]
-async fn the_restore_drill_works_as_it_stands() {
-    let page = fs::read_to_string(repository().join("docs/restore-drill.md")).expect("it is there");
+/// Runs the drill of a page, which prints this among other things.
+async fn run_drill(page: &str, printed: &str) {
+    let page = fs::read_to_string(repository().join(page)).expect("it is there");
     let blocks = marked(&page, " drill");
     let all = |wanted: &str| -> String {
         let texts = blocks.iter().filter(|(language, _)| language == wanted);
         texts.map(|(_, text)| format!("{text}\n")).collect()
     };
-    assert!(all("text").contains("$DeletedTableBackup"), "the drill is found");
+    assert!(all("text").contains(printed), "the drill is found");
 
     let site = Site::new();
     let node = site.start().await;
     assert_eq!(run_block(&node, "sh", &all("sh")).await, all("text"));
     site.assert_quiet();
+}
+
+#[tokio::test]
+async fn the_restore_drill_works_as_it_stands() {
+    run_drill("docs/restore-drill.md", "$DeletedTableBackup").await;
+}
+
+#[tokio::test]
+async fn the_example_of_transactions_works_as_it_stands() {
+    run_drill("docs/transactions.md", "ConditionalCheckFailed").await;
 }

@@ -12,7 +12,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use stator_catalog::{Catalog, NodeDescription};
-use stator_model::NodeId;
+use stator_model::{NodeId, TableId};
 use stator_replica::recover::{End, Fate, Survivor};
 
 use super::{EXIT_FAILED, show};
@@ -188,6 +188,9 @@ impl<'a> Plan<'a> {
              back, even if their disks turn up."
                 .to_owned(),
         );
+        if self.survivor.catalog().table(&TableId::TRANSACTIONS).is_some() {
+            lines.push("Transactions of the last moments may be left half done.".to_owned());
+        }
         lines.join("\n")
     }
 
