@@ -241,6 +241,50 @@ def many_items(client, resource):
     check("scan after", table.scan(Select="COUNT")["Count"], before)
 
 
+def transactions(client):
+    """Writes several items or none, repeats that with its token, and reads them at one moment."""
+    keys = [{"Artist": {"S": artist}, "Year": {"N": "1970"}} for artist in ["Ann", "Bob", "Cy", "Di"]]
+    ann, bob, cy, di = [{"TableName": "Music", "Key": key} for key in keys]
+    one = {"ExpressionAttributeValues": {":one": {"N": "1"}}}
+    absent = {"ConditionExpression": "attribute_not_exists(Artist)"}
+    sell = {"Update": {**bob, **one, "UpdateExpression": "ADD Sold :one"}}
+    actions = [
+        {"Put": {"TableName": "Music", "Item": keys[0], **absent}},
+        sell,
+        {"ConditionCheck": {**cy, **absent}},
+        {"Delete": di},
+    ]
+    client.put_item(TableName="Music", Item=keys[3])
+    request = {"TransactItems": actions, "ClientRequestToken": "first", "ReturnConsumedCapacity": "TOTAL"}
+    for what, kind in [("a transaction", "WriteCapacityUnits"), ("its repetition", "ReadCapacityUnits")]:
+        consumed = client.transact_write_items(**request)["ConsumedCapacity"]
+        check(f"capacity of {what}", consumed, [{"TableName": "Music", "CapacityUnits": 8.0, kind: 8.0}])
+    try:
+        client.transact_write_items(TransactItems=[sell], ClientRequestToken="first")
+    except client.exceptions.IdempotentParameterMismatchException:
+        check("typed exception", True, True)
+    else:
+        sys.exit("a token was accepted with other actions")
+
+    taken = {**ann, **absent, "ReturnValuesOnConditionCheckFailure": "ALL_OLD"}
+    try:
+        client.transact_write_items(TransactItems=[sell, {"ConditionCheck": taken}])
+    except client.exceptions.TransactionCanceledException as error:
+        failed = {"Code": "ConditionalCheckFailed", "Message": "The conditional request failed"}
+        reasons = [{"Code": "None"}, {**failed, "Item": keys[0]}]
+        check("reasons", error.response["CancellationReasons"], reasons)
+        text = "Transaction cancelled, please refer cancellation reasons for specific reasons"
+        check("text", error.response["Error"]["Message"], f"{text} [None, ConditionalCheckFailed]")
+    else:
+        sys.exit("a transaction whose condition is false was done")
+
+    gets = [{"Get": get} for get in [ann, {**bob, "ProjectionExpression": "Sold"}, cy, di]]
+    read = client.transact_get_items(TransactItems=gets, ReturnConsumedCapacity="INDEXES")
+    check("items", read["Responses"], [{"Item": keys[0]}, {"Item": {"Sold": {"N": "1"}}}, {}, {}])
+    check("capacity of the read", read["ConsumedCapacity"][0]["ReadCapacityUnits"], 8.0)
+    client.transact_write_items(TransactItems=[{"Delete": ann}, {"Delete": bob}])
+
+
 def queries(client, resource):
     """Queries a table and its local index, with the conditions that boto3 builds."""
     client.create_table(
@@ -682,6 +726,7 @@ def main():
     updates(client, resource)
     conditions(client, resource)
     many_items(client, resource)
+    transactions(client)
     queries(client, resource)
     global_index(client, resource)
     statements(client)

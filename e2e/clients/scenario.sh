@@ -34,6 +34,25 @@ db() {
   aws dynamodb "$@" --output text
 }
 
+# Writes two items or none, repeats that with its token, and reads them at one moment.
+transactions() {
+  local table='"TableName":"Shop.orders"' order='{"customer":{"S":"cy"},"order":{"N":"1"}}'
+  local count='{"customer":{"S":"cy"},"order":{"N":"0"}}'
+  local actions='[{"Update": {'$table', "Key": '$count', "UpdateExpression": "ADD placed :one",
+    "ExpressionAttributeValues": {":one":{"N":"1"}}}},
+    {"Put": {'$table', "Item": '$order', "ConditionExpression": "attribute_not_exists(customer)"}}]'
+  local write=(db transact-write-items --transact-items "$actions" --return-consumed-capacity TOTAL
+    --query 'ConsumedCapacity[0].[WriteCapacityUnits,ReadCapacityUnits]')
+  check "transaction" $'4.0\tNone' "$("${write[@]}" --client-request-token first)"
+  check "its repetition" $'None\t4.0' "$("${write[@]}" --client-request-token first)"
+  refused "cancelled" "(TransactionCanceledException) when calling the TransactWriteItems operation: \
+Transaction cancelled, please refer cancellation reasons for specific reasons [None, ConditionalCheckFailed]" \
+    "${write[@]}"
+  check "items at one moment" $'0\t1\n1\tNone' "$(db transact-get-items \
+    --query 'Responses[].Item.[order.N,placed.N]' \
+    --transact-items '[{"Get": {'"$table"', "Key": '"$count"'}}, {"Get": {'"$table"', "Key": '"$order"'}}]')"
+}
+
 check "status at once" CREATING "$(db create-table --table-name Shop.orders \
   --attribute-definitions AttributeName=customer,AttributeType=S AttributeName=order,AttributeType=N \
   --key-schema AttributeName=customer,KeyType=HASH AttributeName=order,KeyType=RANGE \
@@ -87,6 +106,7 @@ check "deleted item" 1 "$(db delete-item --table-name Shop.orders --return-value
 check "count" 1 "$(db scan --table-name Shop.orders --select COUNT --query Count)"
 check "statement" 2 "$(db execute-statement --parameters '[{"S":"bob"}]' --query 'Items[].order.N' \
   --statement 'SELECT "order" FROM "Shop.orders" WHERE customer = ?')"
+transactions
 
 refused "no such table" "(ResourceNotFoundException) when calling the DescribeTable operation: \
 Requested resource not found: Table: Nowhere not found" db describe-table --table-name Nowhere

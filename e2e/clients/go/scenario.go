@@ -283,6 +283,48 @@ func batches(db *dynamodb.Client) {
 	check("scan after", left.Count, int32(0))
 }
 
+// transactions writes two items or none, repeats that with its token, and reads them at one moment.
+func transactions(db *dynamodb.Client) {
+	ann, bob, cy := marshal(Key{"Ann", 1970}), marshal(Key{"Bob", 1970}), marshal(Key{"Cy", 1970})
+	actions := []types.TransactWriteItem{
+		{Update: &types.Update{
+			TableName: music, Key: ann, UpdateExpression: aws.String("ADD Sold :one"),
+			ExpressionAttributeValues: marshal(map[string]int{":one": 1}),
+		}},
+		{Put: &types.Put{
+			TableName: music, Item: bob, ConditionExpression: aws.String("attribute_not_exists(Artist)"),
+			ReturnValuesOnConditionCheckFailure: types.ReturnValuesOnConditionCheckFailureAllOld,
+		}},
+	}
+	first := &dynamodb.TransactWriteItemsInput{
+		TransactItems: actions, ClientRequestToken: aws.String("first"),
+		ReturnConsumedCapacity: types.ReturnConsumedCapacityTotal,
+	}
+	check("transaction", must(db.TransactWriteItems(ctx, first)).ConsumedCapacity[0].WriteCapacityUnits, aws.Float64(4))
+	check("its repetition", must(db.TransactWriteItems(ctx, first)).ConsumedCapacity[0].ReadCapacityUnits, aws.Float64(4))
+
+	_, err := db.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: actions})
+	var cancelled *types.TransactionCanceledException
+	check("type of a cancellation", errors.As(err, &cancelled), true)
+	check("reasons", cancelled.CancellationReasons, []types.CancellationReason{
+		{Code: aws.String("None")},
+		{Code: aws.String("ConditionalCheckFailed"), Message: aws.String("The conditional request failed"), Item: bob},
+	})
+
+	read := must(db.TransactGetItems(ctx, &dynamodb.TransactGetItemsInput{TransactItems: []types.TransactGetItem{
+		{Get: &types.Get{TableName: music, Key: ann, ProjectionExpression: aws.String("Sold")}},
+		{Get: &types.Get{TableName: music, Key: cy}},
+		{Get: &types.Get{TableName: music, Key: bob}},
+	}}))
+	check("items at one moment", read.Responses, []types.ItemResponse{
+		{Item: marshal(map[string]int{"Sold": 1})}, {}, {Item: bob},
+	})
+	must(db.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{
+		{Delete: &types.Delete{TableName: music, Key: ann}},
+		{Delete: &types.Delete{TableName: music, Key: bob}},
+	}}))
+}
+
 // Show is an item of a table with a local index; one without seats is not in the index.
 type Show struct {
 	Artist string
@@ -485,6 +527,7 @@ func main() {
 	createTable(db)
 	items(db)
 	batches(db)
+	transactions(db)
 	queries(db)
 	statements(db)
 	refusals(db)

@@ -35,15 +35,18 @@ import software.amazon.awssdk.enhanced.dynamodb.mapper.annotations.DynamoDbSecon
 import software.amazon.awssdk.enhanced.dynamodb.mapper.annotations.DynamoDbSortKey;
 import software.amazon.awssdk.enhanced.dynamodb.model.BatchGetItemEnhancedRequest;
 import software.amazon.awssdk.enhanced.dynamodb.model.BatchWriteItemEnhancedRequest;
+import software.amazon.awssdk.enhanced.dynamodb.model.ConditionCheck;
 import software.amazon.awssdk.enhanced.dynamodb.model.QueryConditional;
 import software.amazon.awssdk.enhanced.dynamodb.model.QueryEnhancedRequest;
 import software.amazon.awssdk.enhanced.dynamodb.model.ReadBatch;
+import software.amazon.awssdk.enhanced.dynamodb.model.TransactWriteItemsEnhancedRequest;
 import software.amazon.awssdk.enhanced.dynamodb.model.WriteBatch;
 import software.amazon.awssdk.retries.api.BackoffStrategy;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeDefinition;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.BillingMode;
+import software.amazon.awssdk.services.dynamodb.model.CancellationReason;
 import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedException;
 import software.amazon.awssdk.services.dynamodb.model.DuplicateItemException;
 import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
@@ -57,6 +60,10 @@ import software.amazon.awssdk.services.dynamodb.model.ReturnValuesOnConditionChe
 import software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType;
 import software.amazon.awssdk.services.dynamodb.model.Select;
 import software.amazon.awssdk.services.dynamodb.model.TableStatus;
+import software.amazon.awssdk.services.dynamodb.model.TransactGetItem;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
+import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
+import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 import software.amazon.awssdk.services.dynamodb.model.WriteRequest;
 import software.amazon.awssdk.services.dynamodb.waiters.DynamoDbWaiter;
 
@@ -87,6 +94,7 @@ public final class Scenario {
         scenario.items();
         scenario.batches();
         scenario.statements();
+        scenario.transactions();
         scenario.refusals();
         scenario.deleteTable();
         scenario.beans();
@@ -246,6 +254,46 @@ public final class Scenario {
         check("selected", selected.items(), List.of(Map.of("Plays", fromN("1"))));
     }
 
+    /** Writes two items or none, repeats that with its token, and reads them at one moment. */
+    private void transactions() {
+        var ann = key("Ann", 1970);
+        var bob = key("Bob", 1970);
+        var sell = TransactWriteItem.builder().update(update -> update
+                .tableName(MUSIC)
+                .key(ann)
+                .updateExpression("ADD Sold :one")
+                .expressionAttributeValues(Map.of(":one", fromN("1")))).build();
+        var create = TransactWriteItem.builder().put(put -> put
+                .tableName(MUSIC)
+                .item(bob)
+                .conditionExpression("attribute_not_exists(Artist)")
+                .returnValuesOnConditionCheckFailure(ReturnValuesOnConditionCheckFailure.ALL_OLD)).build();
+        var first = TransactWriteItemsRequest.builder()
+                .transactItems(sell, create)
+                .clientRequestToken("first")
+                .returnConsumedCapacity(ReturnConsumedCapacity.TOTAL)
+                .build();
+        check("transaction", db.transactWriteItems(first).consumedCapacity().get(0).writeCapacityUnits(), 4.0);
+        check("its repetition", db.transactWriteItems(first).consumedCapacity().get(0).readCapacityUnits(), 4.0);
+
+        var cancelled = refused("cancellation", TransactionCanceledException.class, () ->
+                db.transactWriteItems(request -> request.transactItems(sell, create)));
+        check("reasons", cancelled.cancellationReasons(), List.of(
+                CancellationReason.builder().code("None").build(),
+                CancellationReason.builder()
+                        .code("ConditionalCheckFailed").message("The conditional request failed").item(bob).build()));
+
+        var gets = Stream.of(ann, key("Cy", 1970), bob)
+                .map(key -> TransactGetItem.builder().get(get -> get.tableName(MUSIC).key(key)).build()).toList();
+        var read = db.transactGetItems(request -> request.transactItems(gets)).responses();
+        check("sold once", read.get(0).item().get("Sold"), fromN("1"));
+        check("missing item", read.get(1).hasItem(), false);
+        check("created item", read.get(2).item(), bob);
+        var deletes = Stream.of(ann, bob)
+                .map(key -> TransactWriteItem.builder().delete(it -> it.tableName(MUSIC).key(key)).build()).toList();
+        db.transactWriteItems(request -> request.transactItems(deletes));
+    }
+
     /** The errors that programs branch on. */
     private void refusals() {
         var missing = refused("missing table", ResourceNotFoundException.class, () ->
@@ -300,6 +348,7 @@ public final class Scenario {
                         .build())));
         check("version at last", table.deleteItem(album.key()).getVersion(), 2);
         manyBeans(enhanced, table);
+        transactionsOfBeans(enhanced, table);
 
         table.deleteTable();
         waiter.waitUntilTableNotExists(request -> request.tableName(ALBUMS));
@@ -326,6 +375,36 @@ public final class Scenario {
                 BatchWriteItemEnhancedRequest.builder().writeBatches(deletes.build()).build());
         check("unprocessed beans", deleted.unprocessedDeleteItemsForTable(table), List.of());
         check("beans left", table.scan().items().stream().count(), 0L);
+    }
+
+    /** Transactions of the enhanced client, in which it guards the versions of beans. */
+    private void transactionsOfBeans(DynamoDbEnhancedClient enhanced, DynamoDbTable<Album> table) {
+        var ann = Album.of("Ann", 1970);
+        var bob = Album.of("Bob", 1970);
+        var cy = Album.of("Cy", 1970);
+        var absent = Expression.builder().expression("attribute_not_exists(artist)").build();
+        var first = TransactWriteItemsEnhancedRequest.builder()
+                .addPutItem(table, ann)
+                .addUpdateItem(table, bob)
+                .addConditionCheck(table, ConditionCheck.builder()
+                        .key(cy.key()).conditionExpression(absent).build())
+                .clientRequestToken("beans")
+                .build();
+        enhanced.transactWriteItems(first);
+        enhanced.transactWriteItems(first);
+
+        // `bob` has no version, and what is stored has one.
+        var stale = refused("stale bean", TransactionCanceledException.class, () -> enhanced.transactWriteItems(
+                request -> request.addDeleteItem(table, ann.key()).addUpdateItem(table, bob)));
+        var codes = stale.cancellationReasons().stream().map(CancellationReason::code).toList();
+        check("reasons for beans", codes, List.of("None", "ConditionalCheckFailed"));
+
+        var read = enhanced.transactGetItems(request -> request
+                .addGetItem(table, ann.key()).addGetItem(table, bob.key()).addGetItem(table, cy.key()));
+        check("version of the put", read.get(0).getItem(table).getVersion(), 1);
+        check("version of the update", read.get(1).getItem(table).getVersion(), 1);
+        check("counter of the update", read.get(1).getItem(table).getEdits(), 0L);
+        check("missing bean", read.get(2).getItem(table), null);
     }
 
     /** Queries of a table and its local index, in both directions, page by page, by the enhanced client. */

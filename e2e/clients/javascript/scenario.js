@@ -16,6 +16,7 @@ import {
   ListTablesCommand,
   PutItemCommand,
   ResourceNotFoundException,
+  TransactionCanceledException,
   paginateListTables,
   waitUntilTableExists,
   waitUntilTableNotExists,
@@ -31,6 +32,8 @@ import {
   PutCommand,
   QueryCommand,
   ScanCommand,
+  TransactGetCommand,
+  TransactWriteCommand,
   UpdateCommand,
   paginateQuery,
   paginateScan,
@@ -214,6 +217,39 @@ async function batches() {
   check("scan after", left.Count, 0);
 }
 
+/** Writes two items or none, repeats that with its token, and reads them at one moment. */
+async function transactions() {
+  const [ann, bob, cy] = ["Ann", "Bob", "Cy"].map((Artist) => ({ Artist, Year: 1970 }));
+  const TransactItems = [
+    { Update: { TableName, Key: ann, UpdateExpression: "ADD Sold :one", ExpressionAttributeValues: { ":one": 1 } } },
+    {
+      Put: {
+        TableName,
+        Item: bob,
+        ConditionExpression: "attribute_not_exists(Artist)",
+        ReturnValuesOnConditionCheckFailure: "ALL_OLD",
+      },
+    },
+  ];
+  const write = (more) => documents.send(new TransactWriteCommand({ TransactItems, ...more }));
+  const first = { ClientRequestToken: "first", ReturnConsumedCapacity: "TOTAL" };
+  const units = { TableName, CapacityUnits: 4 };
+  check("transaction", (await write(first)).ConsumedCapacity, [{ ...units, WriteCapacityUnits: 4 }]);
+  check("its repetition", (await write(first)).ConsumedCapacity, [{ ...units, ReadCapacityUnits: 4 }]);
+
+  const cancelled = await refusal(write());
+  check("type of a cancellation", cancelled instanceof TransactionCanceledException, true);
+  // The document client does not convert the items of errors.
+  const Item = { Artist: { S: "Bob" }, Year: { N: "1970" } };
+  const failed = { Code: "ConditionalCheckFailed", Message: "The conditional request failed", Item };
+  check("reasons", cancelled.CancellationReasons, [{ Code: "None" }, failed]);
+
+  const gets = [ann, cy, bob].map((Key) => ({ Get: { TableName, Key } }));
+  const { Responses } = await documents.send(new TransactGetCommand({ TransactItems: gets }));
+  check("items at one moment", Responses.map((it) => it.Item), [{ ...ann, Sold: 1 }, undefined, bob]);
+  await write({ TransactItems: [ann, bob].map((Key) => ({ Delete: { TableName, Key } })) });
+}
+
 /** Queries a table and its local index, in both directions, page by page. */
 async function queries() {
   const Shows = { TableName: "Shows" };
@@ -340,6 +376,7 @@ async function deleteTable() {
 await createTable();
 await items();
 await batches();
+await transactions();
 await queries();
 await statements();
 await refusals();

@@ -8,11 +8,18 @@ import com.amazonaws.services.dynamodbv2.model.AttributeDefinition;
 import com.amazonaws.services.dynamodbv2.model.AttributeValue;
 import com.amazonaws.services.dynamodbv2.model.BillingMode;
 import com.amazonaws.services.dynamodbv2.model.CreateTableRequest;
+import com.amazonaws.services.dynamodbv2.model.Get;
 import com.amazonaws.services.dynamodbv2.model.KeySchemaElement;
 import com.amazonaws.services.dynamodbv2.model.KeyType;
 import com.amazonaws.services.dynamodbv2.model.ScalarAttributeType;
 import com.amazonaws.services.dynamodbv2.model.StreamSpecification;
 import com.amazonaws.services.dynamodbv2.model.StreamViewType;
+import com.amazonaws.services.dynamodbv2.model.TransactGetItem;
+import com.amazonaws.services.dynamodbv2.model.TransactGetItemsRequest;
+import com.amazonaws.services.dynamodbv2.model.TransactWriteItem;
+import com.amazonaws.services.dynamodbv2.model.TransactWriteItemsRequest;
+import com.amazonaws.services.dynamodbv2.model.TransactionCanceledException;
+import com.amazonaws.services.dynamodbv2.model.Update;
 import com.amazonaws.services.dynamodbv2.streamsadapter.AmazonDynamoDBStreamsAdapterClient;
 import com.amazonaws.services.dynamodbv2.streamsadapter.StreamsWorkerFactory;
 import com.amazonaws.services.dynamodbv2.streamsadapter.model.RecordAdapter;
@@ -26,10 +33,13 @@ import com.amazonaws.services.kinesis.clientlibrary.types.InitializationInput;
 import com.amazonaws.services.kinesis.clientlibrary.types.ProcessRecordsInput;
 import com.amazonaws.services.kinesis.clientlibrary.types.ShutdownInput;
 import com.amazonaws.services.kinesis.metrics.interfaces.MetricsLevel;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * A consumer as Java programs have it: the Kinesis Client Library follows a table's stream, through the adapter that AWS has for it. It
@@ -75,6 +85,7 @@ public final class Scenario {
                         "id", new AttributeValue("order-" + order),
                         "version", new AttributeValue().withN(Long.toString(version))));
             }
+            transactions(database, ++version);
             Thread.sleep(20);
         }
         while (!isTold(version)) {
@@ -82,6 +93,45 @@ public final class Scenario {
         }
         System.out.printf("kinesis client library: %d checks passed%n", version * ORDERS);
         System.exit(0);
+    }
+
+    /**
+     * Gives all orders their next version in one transaction, by the AWS SDK for Java 1. It is sent again with its token, which changes
+     * nothing, and with another token, which cancels it.
+     */
+    private static void transactions(AmazonDynamoDB database, long version) {
+        var keys = IntStream.range(0, ORDERS).mapToObj(order -> Map.of("id", new AttributeValue("order-" + order))).toList();
+        var next = new AttributeValue().withN(Long.toString(version));
+        var updates = keys.stream().map(key -> new TransactWriteItem().withUpdate(new Update()
+                .withTableName(TABLE)
+                .withKey(key)
+                .withUpdateExpression("SET version = :next")
+                .withConditionExpression("version < :next")
+                .withExpressionAttributeValues(Map.of(":next", next)))).toList();
+        var request = new TransactWriteItemsRequest().withTransactItems(updates).withClientRequestToken("version-" + version);
+        database.transactWriteItems(request);
+        database.transactWriteItems(request);
+        try {
+            database.transactWriteItems(request.withClientRequestToken("again-" + version));
+            fail("version " + version + " was written twice");
+        } catch (TransactionCanceledException cancelled) {
+            checkEach("reasons", cancelled.getCancellationReasons().stream().map(it -> it.getCode()).toList(), "ConditionalCheckFailed");
+        }
+        var gets = keys.stream().map(key -> new TransactGetItem().withGet(new Get().withTableName(TABLE).withKey(key))).toList();
+        var read = database.transactGetItems(new TransactGetItemsRequest().withTransactItems(gets)).getResponses();
+        checkEach("versions", read.stream().map(it -> it.getItem().get("version")).toList(), next);
+    }
+
+    /** Ends the program unless there is the expected value for each order. */
+    private static <T> void checkEach(String what, List<T> actual, T expected) {
+        if (!actual.equals(Collections.nCopies(ORDERS, expected))) {
+            fail("%s: expected %s, answered %s".formatted(what, expected, actual));
+        }
+    }
+
+    private static void fail(String complaint) {
+        System.out.println(complaint);
+        System.exit(1);
     }
 
     /** Makes the table and returns the ARN of its stream. */

@@ -1,5 +1,5 @@
 //! The clients that people use, unmodified: the AWS SDKs for Python, JavaScript, Java and Go, and the
-//! AWS CLI. Each runs a program of `e2e/clients` against a node, and the programs do much the same.
+//! AWS CLI, and libraries above them. Each runs a program of `e2e/clients` against a node, and the programs do much the same.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -136,6 +136,12 @@ async fn boto3_works_unmodified() {
 }
 
 #[tokio::test]
+async fn pynamodb_does_its_transactions_unmodified() {
+    let script = repository().join("e2e/clients/pynamodb_models.py");
+    assert_scenario(&client_programs().join("python"), &[&script.to_string_lossy()]).await;
+}
+
+#[tokio::test]
 async fn the_aws_cli_works_unmodified() {
     assert_scenario(&repository().join("e2e/clients/scenario.sh"), &[]).await;
 }
@@ -144,6 +150,13 @@ async fn the_aws_cli_works_unmodified() {
 async fn the_aws_sdk_for_javascript_works_unmodified() {
     let Some(folder) = built("javascript") else { return };
     let script = folder.join("scenario.js");
+    assert_scenario(Path::new("node"), &[&script.to_string_lossy()]).await;
+}
+
+#[tokio::test]
+async fn electrodb_and_dynamodb_toolbox_do_their_transactions_unmodified() {
+    let Some(folder) = built("javascript") else { return };
+    let script = folder.join("libraries.js");
     assert_scenario(Path::new("node"), &[&script.to_string_lossy()]).await;
 }
 
