@@ -703,7 +703,12 @@ def statements(client):
     page = client.execute_statement(**select, Limit=1, ReturnConsumedCapacity="TOTAL")
     check("selected", page["Items"], [{"Plays": {"N": "2"}}])
     check("next page", client.execute_statement(**select, NextToken=page["NextToken"])["Items"], [])
-    client.execute_statement(Statement=f"DELETE FROM Music {where}", Parameters=key)
+    read = [{"Statement": f"SELECT Plays FROM Music {where}", "Parameters": key}]
+    answer = client.execute_transaction(TransactStatements=read, ReturnConsumedCapacity="INDEXES")
+    check("statements at one moment", answer["Responses"], [{"Item": {"Plays": {"N": "2"}}}])
+    delete = [{"Statement": f"DELETE FROM Music {where}", "Parameters": key}]
+    answer = client.execute_transaction(TransactStatements=delete, ReturnConsumedCapacity="TOTAL")
+    check("transaction of statements", answer["Responses"], [])
 
 
 def deletion(client):

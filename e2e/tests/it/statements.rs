@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::operation::execute_statement::builders::ExecuteStatementFluentBuilder;
+use aws_sdk_dynamodb::operation::execute_transaction::ExecuteTransactionError;
 use aws_sdk_dynamodb::types::{
     AttributeValue, BatchStatementErrorCodeEnum as Code, BatchStatementRequest,
-    BatchStatementResponse, KeyType, ProvisionedThroughput,
+    BatchStatementResponse, KeyType, ParameterizedStatement, ProvisionedThroughput,
 };
 use stator_e2e::client::{make_table, until_active};
 use stator_e2e::cluster::Cluster;
@@ -126,5 +127,51 @@ async fn every_node_writes_and_refuses_alike_and_statements_take_units() {
     let throttled = clients[2].execute_statement().statement(&statements[0]).send().await;
     let throttled = throttled.unwrap_err().into_service_error();
     assert!(throttled.is_provisioned_throughput_exceeded_exception(), "{throttled}");
+    cluster.assert_sound();
+}
+
+// Rule: statement.transaction, statement.transaction-reasons, statement.transaction-reads, statement.transaction-token
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_transaction_of_statements_is_done_once_and_whole_whichever_node_gets_it() {
+    let mut cluster = Cluster::start(3).await;
+    let clients = cluster.clients();
+    for table in ["songs", "albums"] {
+        make_table(&clients[0], table, PK, Some(SK)).await;
+    }
+    let transaction = |client: &Client, statements: &[&str]| {
+        let member =
+            |text: &&str| ParameterizedStatement::builder().statement(*text).build().unwrap();
+        client
+            .execute_transaction()
+            .set_transact_statements(Some(statements.iter().map(member).collect()))
+    };
+    let album = "INSERT INTO albums VALUE {'pk': 0, 'sk': 0, 'songs': 0}";
+    transaction(&clients[0], &[album]).send().await.unwrap();
+    let add = [
+        "UPDATE albums SET songs = songs + 1 WHERE pk = 0 AND sk = 0",
+        "INSERT INTO songs VALUE {'pk': 0, 'sk': 1}",
+    ];
+    for client in &clients {
+        let answer = transaction(client, &add).client_request_token("once").send().await.unwrap();
+        assert_eq!(answer.responses, Some(Vec::new()));
+    }
+    for client in &clients {
+        let check = "EXISTS(SELECT * FROM songs WHERE pk = 9 AND sk = 9 AND plays IS MISSING)";
+        let error = transaction(client, &[add[0], add[1], check]).send().await.unwrap_err();
+        let ExecuteTransactionError::TransactionCanceledException(error) =
+            error.into_service_error()
+        else {
+            panic!("it is not cancelled");
+        };
+        let codes: Vec<_> = error.cancellation_reasons().iter().flat_map(|it| it.code()).collect();
+        assert_eq!(codes, ["None", "DuplicateItem", "ConditionalCheckFailed"]);
+        let reads = [
+            "SELECT songs FROM albums WHERE pk = 0 AND sk = 0",
+            "SELECT * FROM songs WHERE pk = 0 AND sk = 2",
+        ];
+        let responses = transaction(client, &reads).send().await.unwrap().responses.unwrap();
+        let items: Vec<_> = responses.into_iter().map(|response| response.item).collect();
+        assert_eq!(items, [Some(HashMap::from([("songs".to_owned(), number(1))])), None]);
+    }
     cluster.assert_sound();
 }

@@ -65,7 +65,7 @@ pub async fn check(
         }
         checked => checked,
     };
-    if let Ok(ItemWork::TransactWrite(transaction)) = &mut checked {
+    if let Some(transaction) = checked.as_mut().ok().and_then(ItemWork::transact_write) {
         transaction.tried = sent.tried;
     }
     checked

@@ -1,4 +1,5 @@
-//! PartiQL statements. Each is an ordinary write or read; those of a batch run side by side.
+//! PartiQL statements. Each is an ordinary write or read; those of a batch run side by side, and those of a transaction
+//! are one step.
 
 use std::collections::HashMap;
 use std::future::ready;
@@ -11,7 +12,7 @@ use stator_operation::statement::{Plan, Statements, Step};
 use stator_protocol::ApiError;
 
 use crate::unfinished::Room;
-use crate::{Environment, items};
+use crate::{Environment, items, transactions};
 
 /// Carries statements out.
 ///
@@ -21,16 +22,11 @@ pub(crate) async fn carry_out(
     here: &impl Environment,
     Statements { steps, plans, pending }: Statements,
 ) -> Result<Reply, ApiError> {
-    count(here, &plans);
+    here.view(|picture| here.shared().plans.count(&plans, &picture.catalog));
     let waits = steps.len() > 1;
     let done = here.all(steps.into_iter().map(|step| run(here, step, waits)).collect()).await;
     let (results, _rooms): (Vec<_>, Vec<_>) = done.into_iter().unzip();
     pending.reply(results)
-}
-
-/// Counts the plans of statements.
-pub(crate) fn count(here: &impl Environment, plans: &[(TableId, Plan)]) {
-    here.view(|picture| here.shared().plans.count(plans, &picture.catalog));
 }
 
 /// Does one step. An item that it reads takes room, if it `waits` for other steps.
@@ -43,6 +39,12 @@ async fn run(
     let result = match step {
         Step::Write(command) => items::write(here, command).await.map(Reply::Written),
         Step::Read(command) => items::read(here, command).await,
+        Step::TransactWrite(it) => {
+            Box::pin(transactions::write(here, &it)).await.map(Reply::TransactWriteItems)
+        }
+        Step::TransactGet(it) => {
+            Box::pin(transactions::get(here, &it)).await.map(Reply::TransactGetItems)
+        }
     };
     // The other steps hold room too, so this one does not wait for any.
     if let (true, Ok(Reply::GetItem(found))) = (waits, &result)

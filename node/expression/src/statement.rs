@@ -112,6 +112,14 @@ pub enum Returning {
     ModifiedNew,
 }
 
+impl Select {
+    /// The attributes into which it looks, which can be no keys; one may be there twice.
+    pub fn nested_attributes(&self) -> Vec<&str> {
+        let selected = self.projection.iter().flat_map(Projection::nested_attributes);
+        selected.chain(self.condition.iter().flat_map(Condition::nested_attributes)).collect()
+    }
+}
+
 impl Returning {
     const fn words(self) -> &'static str {
         match self {

@@ -7,7 +7,7 @@ use stator_model::TableDescription;
 use stator_protocol::ApiError;
 
 use crate::batch_write_item::BatchWriteItem;
-use crate::statement::{StatementRequest, Statements};
+use crate::statement::{StatementRequest, Statements, Step};
 use crate::table::serving;
 use crate::transaction::get::TransactGet;
 use crate::transaction::write::TransactWrite;
@@ -57,8 +57,22 @@ pub enum ItemWork {
     TransactWrite(Box<TransactWrite>),
     /// Reads at one moment.
     TransactGet(TransactGet),
-    /// PartiQL statements that stand each for itself.
+    /// PartiQL statements.
     Statements(Statements),
+}
+
+impl ItemWork {
+    /// The transaction that writes, if it is one.
+    pub fn transact_write(&mut self) -> Option<&mut TransactWrite> {
+        match self {
+            Self::TransactWrite(transaction) => Some(transaction),
+            Self::Statements(Statements { steps, .. }) => {
+                let [Step::TransactWrite(transaction)] = steps.as_mut_slice() else { return None };
+                Some(transaction)
+            }
+            Self::Write(_) | Self::Batch(_) | Self::Read(_) | Self::TransactGet(_) => None,
+        }
+    }
 }
 
 impl ItemRequest {

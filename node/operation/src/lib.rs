@@ -160,6 +160,8 @@ pub enum Operation {
     ExecuteStatement,
     /// BatchExecuteStatement.
     BatchExecuteStatement,
+    /// ExecuteTransaction.
+    ExecuteTransaction,
     /// ListStreams.
     ListStreams,
     /// DescribeStream.
@@ -467,6 +469,13 @@ pub const OPERATIONS: &[OperationSpec] = &[
         operation: Operation::BatchExecuteStatement,
         service: Service::DynamoDb,
         name: "BatchExecuteStatement",
+        kind: Kind::Statement,
+        action: "dynamodb:PartiQL*",
+    },
+    OperationSpec {
+        operation: Operation::ExecuteTransaction,
+        service: Service::DynamoDb,
+        name: "ExecuteTransaction",
         kind: Kind::Statement,
         action: "dynamodb:PartiQL*",
     },

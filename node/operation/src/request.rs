@@ -152,6 +152,9 @@ impl Request {
             Operation::ExecuteStatement => {
                 StatementRequest::One(statement::execute::Input::parse(body)?.into()).into()
             }
+            Operation::ExecuteTransaction => {
+                StatementRequest::Transaction(statement::transaction::Input::parse(body)?).into()
+            }
             Operation::BatchExecuteStatement => {
                 StatementRequest::Batch(statement::batch::Input::parse(body)?).into()
             }

@@ -1,5 +1,5 @@
-//! PartiQL: ExecuteStatement and BatchExecuteStatement ("PartiQL - a SQL-compatible query language for Amazon DynamoDB",
-//! developer guide).
+//! PartiQL: ExecuteStatement, BatchExecuteStatement and ExecuteTransaction ("PartiQL - a SQL-compatible query language for Amazon
+//! DynamoDB", developer guide).
 //!
 //! | statement | becomes |
 //! |---|---|
@@ -9,8 +9,9 @@
 //! | INSERT | PutItem, if no item is there |
 //! | UPDATE | UpdateItem, if the item is there and the rest of WHERE holds |
 //! | DELETE | DeleteItem, if no item is there or the rest of WHERE holds |
+//! | EXISTS, in a transaction | a check that the item is there and the rest of WHERE holds |
 //!
-//! IMPORTANT: other nodes see only these commands, and never a statement. That is why statements need no feature level.
+//! IMPORTANT: other nodes see only these commands, and never a statement. That is why only transactions need a feature level.
 
 pub mod batch;
 pub mod execute;
@@ -18,6 +19,7 @@ mod given;
 mod next_token;
 mod outcome;
 mod select;
+pub mod transaction;
 mod write;
 
 use stator_catalog::Catalog;
@@ -26,6 +28,8 @@ use stator_model::TableId;
 use stator_protocol::{ApiError, JsonWriter};
 
 use crate::condition::MANY;
+use crate::transaction::get::TransactGet;
+use crate::transaction::write::{self as transact_write, TransactWrite};
 use crate::update_item::has_many_changes;
 use crate::{
     ItemCommand, ItemRequest, ReadCommand, Reply, Request, ReturnConsumedCapacity, ServiceInfo,
@@ -39,6 +43,8 @@ pub enum StatementRequest {
     One(Box<execute::Input>),
     /// BatchExecuteStatement.
     Batch(batch::Input),
+    /// ExecuteTransaction.
+    Transaction(transaction::Input),
 }
 
 /// The operation that a statement has become.
@@ -56,15 +62,21 @@ pub enum Plan {
     UpdateItem,
     /// A DELETE.
     DeleteItem,
+    /// An EXISTS.
+    ConditionCheck,
 }
 
-/// What is to be done for a statement.
+/// What is to be done for a statement, or for those of a transaction.
 #[derive(Debug)]
 pub enum Step {
     /// A write of one item.
     Write(Box<ItemCommand>),
     /// A read.
     Read(ReadCommand),
+    /// Writes of which all are done, or none.
+    TransactWrite(Box<TransactWrite>),
+    /// Reads at one moment.
+    TransactGet(TransactGet),
 }
 
 /// Statements, validated.
@@ -72,7 +84,7 @@ pub enum Step {
 pub struct Statements {
     /// What is to be done, each for itself, in any order.
     pub steps: Vec<Step>,
-    /// The table and the plan of each step.
+    /// The table and the plan of each statement that runs.
     pub plans: Vec<(TableId, Plan)>,
     /// What makes the answer of their results.
     pub pending: Pending,
@@ -85,6 +97,8 @@ pub enum Pending {
     One(Box<execute::Pending>),
     /// That of BatchExecuteStatement.
     Batch(batch::Pending),
+    /// That of ExecuteTransaction.
+    Transaction(transaction::Pending),
 }
 
 /// What a request with statements answers.
@@ -94,6 +108,8 @@ pub enum Output {
     One(execute::Output),
     /// BatchExecuteStatement.
     Batch(batch::Output),
+    /// ExecuteTransaction that has written. One that reads answers as TransactGetItems does.
+    Committed(transact_write::Output),
 }
 
 /// A statement with the table that it names.
@@ -125,6 +141,9 @@ impl StatementRequest {
         match self {
             Self::One(input) => input.statement.asks_much(),
             Self::Batch(input) => input.statements().any(Named::asks_much),
+            Self::Transaction(input) => {
+                input.statements().any(Named::asks_much) || input.statements().count() > MANY
+            }
         }
     }
 
@@ -133,6 +152,7 @@ impl StatementRequest {
         match self {
             Self::One(input) => input.statement.reads(),
             Self::Batch(input) => input.statements().any(Named::reads),
+            Self::Transaction(input) => input.statements().any(Named::reads),
         }
     }
 
@@ -144,6 +164,7 @@ impl StatementRequest {
         match self {
             Self::One(input) => input.validate(catalog, service),
             Self::Batch(input) => input.validate(catalog, service),
+            Self::Transaction(input) => input.validate(catalog, service),
         }
     }
 }
@@ -156,8 +177,15 @@ impl From<StatementRequest> for Request {
 
 impl Plan {
     /// All of them.
-    pub const ALL: [Self; 6] =
-        [Self::GetItem, Self::Query, Self::Scan, Self::PutItem, Self::UpdateItem, Self::DeleteItem];
+    pub const ALL: [Self; 7] = [
+        Self::GetItem,
+        Self::Query,
+        Self::Scan,
+        Self::PutItem,
+        Self::UpdateItem,
+        Self::DeleteItem,
+        Self::ConditionCheck,
+    ];
 
     /// The name of the operation.
     pub const fn name(self) -> &'static str {
@@ -168,6 +196,7 @@ impl Plan {
             Self::PutItem => "PutItem",
             Self::UpdateItem => "UpdateItem",
             Self::DeleteItem => "DeleteItem",
+            Self::ConditionCheck => "ConditionCheck",
         }
     }
 }
@@ -181,13 +210,14 @@ impl Pending {
     /// The answer, from the result of each step in their order.
     ///
     /// # Errors
-    /// That of a single statement.
+    /// That of a single statement, or of a transaction.
     pub fn reply(self, results: Vec<Result<Reply, ApiError>>) -> Result<Reply, ApiError> {
         let mut results = results.into_iter();
         let mut next = || results.next().unwrap_or_else(|| Err(ApiError::internal()));
         Ok(Reply::Statements(match self {
             Self::One(pending) => Output::One(pending.reply(next())?),
             Self::Batch(pending) => Output::Batch(pending.reply(next)),
+            Self::Transaction(pending) => return pending.reply(next()),
         }))
     }
 }
@@ -198,6 +228,10 @@ impl Output {
         match self {
             Self::One(output) => output.write_json(writer),
             Self::Batch(output) => output.write_json(writer),
+            Self::Committed(output) => writer.object(|reply| {
+                reply.member("Responses").array(|_| {});
+                output.tables.write_members(reply);
+            }),
         }
     }
 }

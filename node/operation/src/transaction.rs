@@ -57,7 +57,7 @@ fn check_count<T>(actions: Option<&Vec<T>>, violations: &mut Violations) {
 }
 
 /// Whether a transaction may have so many bytes.
-fn check_bytes(bytes: usize) -> Result<(), ApiError> {
+pub(crate) fn check_bytes(bytes: usize) -> Result<(), ApiError> {
     if bytes <= BYTES {
         return Ok(());
     }
@@ -70,7 +70,7 @@ fn one_item_twice() -> ApiError {
 }
 
 /// An action before its table is known.
-trait Action {
+pub(crate) trait Action {
     /// What it is on its table.
     type Validated;
 
@@ -84,7 +84,7 @@ trait Action {
 ///
 /// # Errors
 /// ValidationException; ResourceNotFoundException; last TransactionCanceledException, if a key does not fit.
-fn validate_all<A: Action>(
+pub(crate) fn validate_all<A: Action>(
     actions: Vec<A>,
     catalog: &Catalog,
     service: &ServiceInfo,

@@ -32,7 +32,6 @@ const DYNAMODB: &[&str] = &[
     "DescribeTableReplicaAutoScaling",
     "DisableKinesisStreamingDestination",
     "EnableKinesisStreamingDestination",
-    "ExecuteTransaction",
     "GetResourcePolicy",
     "ListBulkOperations",
     "ListContributorInsights",

@@ -17,8 +17,7 @@ use stator_protocol::{
 use super::given::{Given, check_count};
 use super::outcome::{Finish, Outcome, charge_of};
 use super::select::{Selection, subject};
-use super::write::Write;
-use super::{Named, Options, Statements, Step};
+use super::{Named, Options, Statements, Step, write};
 use crate::capacity::{Charge, Consumed};
 use crate::constraint::Violations;
 use crate::table::serving;
@@ -153,8 +152,8 @@ fn step(
     let Verb::Select(select) = statement.verb else {
         // The size of the item says what a failed condition was charged.
         let shows_item = options.shows_item || options.capacity != ReturnConsumedCapacity::None;
-        let write = Write::new(statement, &table.key_schema, Options { shows_item, ..options })?;
-        let (command, finish) = write.validate(table, options.shows_item)?;
+        let finish = Finish::of_write(&statement.verb, options.shows_item);
+        let command = write::command(statement, table, Options { shows_item, ..options })?;
         let location = command.location().clone();
         return Ok((Step::Write(Box::new(command)), location, finish));
     };
@@ -261,25 +260,9 @@ fn write_response(
             outcome.items.iter().for_each(|item| response.member("Item").item(item.as_ref()));
         }
         Err(error) => response.member("Error").object(|members| {
-            members.member("Code").text(code(error));
+            members.member("Code").text(error.member_code());
             error.message().iter().for_each(|message| members.member("Message").text(message));
             error.item().iter().for_each(|item| members.member("Item").item(*item));
         }),
     }
-}
-
-/// What an error is called as that of a statement.
-fn code(error: &ApiError) -> &'static str {
-    const CODES: [(ErrorCode, &str); 8] = [
-        (ErrorCode::ConditionalCheckFailedException, "ConditionalCheckFailed"),
-        (ErrorCode::ItemCollectionSizeLimitExceededException, "ItemCollectionSizeLimitExceeded"),
-        (ErrorCode::ProvisionedThroughputExceededException, "ProvisionedThroughputExceeded"),
-        (ErrorCode::ThrottlingException, "ThrottlingError"),
-        (ErrorCode::ValidationException, "ValidationError"),
-        (ErrorCode::DuplicateItemException, "DuplicateItem"),
-        (ErrorCode::ResourceNotFoundException, "ResourceNotFound"),
-        (ErrorCode::AccessDeniedException, "AccessDenied"),
-    ];
-    let known = CODES.iter().find(|(code, _)| *code == error.code());
-    known.map_or("InternalServerError", |(_, name)| name)
 }

@@ -10,8 +10,7 @@ use super::given::Given;
 use super::next_token::{self, Fingerprint};
 use super::outcome::{Finish, Outcome};
 use super::select::Selection;
-use super::write::Write;
-use super::{Named, Options, Statements, Step};
+use super::{Named, Options, Statements, Step, write};
 use crate::capacity::Charge;
 use crate::constraint::Violations;
 use crate::table::serving;
@@ -100,9 +99,8 @@ impl Input {
             let (read, finish) = selection.into_read(limit, start.as_ref())?;
             (Step::Read(read), finish)
         } else {
-            let write = Write::new(statement, &table.key_schema, options)?;
-            let (command, finish) = write.validate(table, options.shows_item)?;
-            (Step::Write(Box::new(command)), finish)
+            let finish = Finish::of_write(&statement.verb, options.shows_item);
+            (Step::Write(write::command(statement, table, options)?.into()), finish)
         };
         let plans = vec![(table.id, finish.plan)];
         let pending = super::Pending::One(Box::new(Pending { finish, charge, fingerprint }));

@@ -76,6 +76,12 @@ impl Given {
         values.iter().for_each(|value| stator_model::binary::put_value(value, out));
     }
 
+    /// What it counts for in the size of a transaction.
+    pub(super) fn bytes(&self) -> usize {
+        let values = self.parameters.iter().flat_map(|it| &it.values).map(AttributeValue::size);
+        self.statement.as_ref().map_or(0, String::len) + values.sum::<usize>()
+    }
+
     /// The refusal of a parameter. PartiQL has the older words.
     pub(super) fn bad_parameter(&self) -> Option<ApiError> {
         let refusal = self.parameters.as_ref()?.refusal.as_ref()?;

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use stator_expression::Projection;
+use stator_expression::statement::Verb;
 use stator_model::{AttributeMap, ItemView as _, SharedItem};
 use stator_protocol::{ApiError, ErrorCode};
 
@@ -35,6 +36,17 @@ impl Finish {
     /// Nothing but to show what the command answers.
     pub(super) const fn of(plan: Plan) -> Self {
         Self { plan, filter: None, projection: None, shows_item: false }
+    }
+
+    /// That of a statement that is no SELECT.
+    pub(super) fn of_write(verb: &Verb, shows_item: bool) -> Self {
+        let plan = match verb {
+            Verb::Insert(_) => Plan::PutItem,
+            Verb::Update { .. } => Plan::UpdateItem,
+            Verb::Delete { .. } => Plan::DeleteItem,
+            Verb::Exists(_) | Verb::Select(_) => Plan::ConditionCheck,
+        };
+        Self { shows_item, ..Self::of(plan) }
     }
 
     pub(super) fn outcome(&self, result: Result<Reply, ApiError>) -> Result<Outcome, ApiError> {

@@ -4,8 +4,8 @@ mod ranges;
 
 use std::sync::Arc;
 
+use stator_expression::KeyTest;
 use stator_expression::statement::{Reach, Select};
-use stator_expression::{Condition, KeyTest};
 use stator_model::{AttributeMap, KeyRange, KeySchema, TableDescription};
 use stator_protocol::ApiError;
 
@@ -15,7 +15,7 @@ use crate::capacity::Charge;
 use crate::condition::ItemCondition;
 use crate::page::{Page, Shown, Subject, Wanted};
 use crate::read::Order;
-use crate::{ReadCommand, TableReference, get_item};
+use crate::{ReadCommand, TableReference, get_item, keys};
 
 /// A SELECT that suits its table.
 pub(super) struct Selection {
@@ -49,9 +49,7 @@ impl Selection {
                 "Strongly consistent read is not supported on Global Secondary Indexes",
             )
         })?;
-        let nested = select.projection.iter().flat_map(|it| it.nested_attributes());
-        let nested = nested.chain(select.condition.iter().flat_map(Condition::nested_attributes));
-        crate::keys::must_be_scalar(&nested.collect::<Vec<_>>(), table)?;
+        keys::must_be_scalar(&select.nested_attributes(), table)?;
         let reach = select.condition.as_ref().map(|condition| Reach::of(condition, &keys));
         let reach = reach.transpose().map_err(refused)?.unwrap_or(Reach::Everything);
         let (ranges, order) = ranges::of(&reach, &select.order, &subject, &keys)?;

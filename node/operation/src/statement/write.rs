@@ -1,116 +1,96 @@
-//! INSERT, UPDATE and DELETE as commands on one item.
+//! INSERT, UPDATE, DELETE and EXISTS as actions on one item.
 
 use std::sync::Arc;
 
-use stator_expression::statement::{Addressed, Returning, StatementError, Verb};
+use stator_expression::statement::{Addressed, Returning, Verb};
 use stator_expression::{Condition, Path};
 use stator_model::{AttributeMap, ItemView as _, KeySchema, TableDescription};
 use stator_protocol::ApiError;
 
-use super::outcome::Finish;
-use super::{Named, Options, Plan, refused, wrong_key_type};
+use super::{Named, Options, refused, wrong_key_type};
 use crate::condition::Precondition;
 use crate::options::{ReturnItemCollectionMetrics, ReturnValues};
+use crate::transaction::Action as _;
+use crate::transaction::transact_write_items::Write;
 use crate::update_item::Form;
 use crate::{ItemCommand, delete_item, put_item, update_item};
 
-/// A statement that writes, as the input of its operation.
-pub(super) enum Write {
-    Put(put_item::Input),
-    Update(update_item::Input),
-    Delete(delete_item::Input),
+/// The command of a statement that stands for itself.
+///
+/// # Errors
+/// ValidationException.
+pub(super) fn command(
+    statement: Named,
+    table: &Arc<TableDescription>,
+    options: Options,
+) -> Result<ItemCommand, ApiError> {
+    if statement.index.is_some() {
+        return Err(ApiError::validation(ON_INDEX));
+    }
+    let action = action(statement, &table.key_schema, options)?;
+    check_key(action.key(), &table.key_schema)?;
+    action.validate(table)
 }
 
-impl Write {
-    /// The request that a statement is on a table with this key.
-    ///
-    /// # Errors
-    /// ValidationException, unless it names one item of the table.
-    pub(super) fn new(
-        Named { table, index, verb }: Named,
-        schema: &KeySchema,
-        options: Options,
-    ) -> Result<Self, ApiError> {
-        if index.is_some() {
-            return Err(ApiError::validation("This operation is not supported on an index"));
-        }
-        let (return_capacity, return_metrics) =
-            (options.capacity, ReturnItemCollectionMetrics::None);
-        let precondition = |condition| Precondition::showing(condition, options.shows_item);
-        let is_missing = || Condition::NotExists(Path::attribute(&*schema.partition.name));
-        Ok(match verb {
-            Verb::Insert(item) => {
-                check_key(&item, schema)?;
-                Self::Put(put_item::Input {
-                    table,
-                    size: item.size(),
-                    item,
-                    precondition: precondition(Some(is_missing())),
-                    return_old: false,
-                    return_capacity,
-                    return_metrics,
-                })
-            }
-            Verb::Update { update, condition, returning } => {
-                let Addressed { key, rest } = addressed(condition, schema)?;
-                Self::Update(update_item::Input {
-                    table,
-                    key,
-                    update,
-                    form: Form::Expression,
-                    precondition: precondition(is_there_and(rest, schema)),
-                    return_values: returning.map_or(ReturnValues::None, return_values),
-                    return_capacity,
-                    return_metrics,
-                })
-            }
-            Verb::Delete { condition, returns_old } => {
-                let Addressed { key, rest } = addressed(condition, schema)?;
-                let condition = all(rest).map(|rest| Condition::Or(vec![is_missing(), rest]));
-                Self::Delete(delete_item::Input {
-                    table,
-                    key,
-                    precondition: precondition(condition),
-                    return_old: returns_old,
-                    return_capacity,
-                    return_metrics,
-                })
-            }
-            Verb::Select(_) | Verb::Exists(_) => {
-                return Err(refused(StatementError::CheckOutsideTransaction));
-            }
-        })
-    }
+/// Why a write may not name an index.
+pub(super) const ON_INDEX: &str = "This operation is not supported on an index";
 
-    /// The command, and what becomes of its result. The client sees the item of a failed condition if `shows_item`.
-    ///
-    /// # Errors
-    /// Those of the operation.
-    pub(super) fn validate(
-        self,
-        table: &Arc<TableDescription>,
-        shows_item: bool,
-    ) -> Result<(ItemCommand, Finish), ApiError> {
-        let (command, plan) = match self {
-            Self::Put(input) => (ItemCommand::Put(input.validate(table)?), Plan::PutItem),
-            Self::Update(input) => (ItemCommand::Update(input.validate(table)?), Plan::UpdateItem),
-            Self::Delete(input) => (ItemCommand::Delete(input.validate(table)?), Plan::DeleteItem),
-        };
-        Ok((command, Finish { shows_item, ..Finish::of(plan) }))
-    }
-}
-
-/// The key that a WHERE names, and the rest of it.
-pub(super) fn addressed(
-    condition: Option<Condition>,
+/// What a statement that is no SELECT does on a table with this key.
+///
+/// # Errors
+/// ValidationException, unless its WHERE names one item.
+pub(super) fn action(
+    Named { table, verb, .. }: Named,
     schema: &KeySchema,
-) -> Result<Addressed, ApiError> {
-    let addressed = Addressed::new(condition, schema).map_err(refused)?;
-    check_key(&addressed.key, schema)?;
-    Ok(addressed)
+    options: Options,
+) -> Result<Write, ApiError> {
+    let (return_capacity, return_metrics) = (options.capacity, ReturnItemCollectionMetrics::None);
+    let precondition = |condition| Precondition::showing(condition, options.shows_item);
+    let addressed = |condition| Addressed::new(condition, schema).map_err(refused);
+    let partition_key = || Path::attribute(&*schema.partition.name);
+    let is_there_and = |rest| all([vec![Condition::Exists(partition_key())], rest].concat());
+    let keyed = |table, key, condition, return_old| {
+        let precondition = precondition(condition);
+        delete_item::Input { table, key, precondition, return_old, return_capacity, return_metrics }
+    };
+    Ok(match verb {
+        Verb::Insert(item) => Write::Put(put_item::Input {
+            table,
+            size: item.size(),
+            item,
+            precondition: precondition(Some(Condition::NotExists(partition_key()))),
+            return_old: false,
+            return_capacity,
+            return_metrics,
+        }),
+        Verb::Update { update, condition, returning } => {
+            let Addressed { key, rest } = addressed(condition)?;
+            Write::Update(update_item::Input {
+                table,
+                key,
+                update,
+                form: Form::Expression,
+                precondition: precondition(is_there_and(rest)),
+                return_values: returning.map_or(ReturnValues::None, return_values),
+                return_capacity,
+                return_metrics,
+            })
+        }
+        Verb::Delete { condition, returns_old } => {
+            let Addressed { key, rest } = addressed(condition)?;
+            let is_missing_or =
+                |rest| Condition::Or(vec![Condition::NotExists(partition_key()), rest]);
+            Write::Delete(keyed(table, key, all(rest).map(is_missing_or), returns_old))
+        }
+        Verb::Exists(condition) => {
+            let Addressed { key, rest } = addressed(condition)?;
+            Write::Check(keyed(table, key, is_there_and(rest), false))
+        }
+        Verb::Select(_) => return Err(ApiError::internal()),
+    })
 }
 
-/// Whether these attributes have the key. The service looks at the type of the sort key first.
+/// Whether these attributes have the key, in the words of PartiQL. The service looks at the type of the sort key first.
 fn check_key(attributes: &AttributeMap, schema: &KeySchema) -> Result<(), ApiError> {
     if let Some(key) = schema.attributes().find(|key| attributes.get(&key.name).is_none()) {
         let name = &key.name;
@@ -123,13 +103,7 @@ fn check_key(attributes: &AttributeMap, schema: &KeySchema) -> Result<(), ApiErr
     wrong.last().map_or(Ok(()), |key| Err(wrong_key_type(&key.name)))
 }
 
-/// That the item is there, and all these hold for it.
-pub(super) fn is_there_and(mut rest: Vec<Condition>, schema: &KeySchema) -> Option<Condition> {
-    rest.insert(0, Condition::Exists(Path::attribute(&*schema.partition.name)));
-    all(rest)
-}
-
-/// Other nodes take no AND of fewer than two.
+/// That all these hold. Other nodes take no AND of fewer than two.
 pub(super) fn all(mut parts: Vec<Condition>) -> Option<Condition> {
     if parts.len() < 2 { parts.pop() } else { Some(Condition::And(parts)) }
 }

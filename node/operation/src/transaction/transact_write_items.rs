@@ -249,7 +249,7 @@ impl Constrained {
 
 /// An action, checked by every rule that needs no table.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Write {
+pub(crate) enum Write {
     Check(delete_item::Input),
     Put(put_item::Input),
     Delete(delete_item::Input),

@@ -118,6 +118,7 @@ impl Operation {
             | Self::TransactGetItems
             | Self::ExecuteStatement
             | Self::BatchExecuteStatement
+            | Self::ExecuteTransaction
             | Self::ListStreams
             | Self::DescribeStream
             | Self::GetShardIterator

@@ -372,6 +372,26 @@ proptest! {
     }
 }
 
+// Rule: statement.transaction-limits
+#[test]
+fn a_transaction_has_a_hundred_statements_and_four_megabytes() {
+    // So many inserts, which have so many bytes together.
+    let refusal = |count: usize, bytes: usize| {
+        let insert = |at: usize| {
+            let text = format!("INSERT INTO music VALUE {{'pk': 'new', 'sk': {at}, 'v': ?}}");
+            let share = bytes / count + usize::from(at < bytes % count);
+            json!({"Parameters": [{"S": "v".repeat(share - text.len())}], "Statement": text})
+        };
+        let request = json!({"TransactStatements": Vec::from_iter((0..count).map(insert))});
+        let answer = answer(&mut furnished(World::new()), "ExecuteTransaction", &request);
+        answer["message"].as_str().map(str::to_owned)
+    };
+    let most = 4 << 20;
+    assert_eq!((refusal(99, most - 1), refusal(100, most)), (None, None));
+    assert!(refusal(101, most).unwrap().ends_with("length less than or equal to 100"));
+    assert!(refusal(100, most + 1).unwrap().contains("size cannot exceed"));
+}
+
 // Rule: statement.token
 #[test]
 fn a_token_goes_on_only_with_its_statement_and_parameters() {

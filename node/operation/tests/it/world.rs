@@ -250,6 +250,12 @@ impl World {
                     let run = |step| match step {
                         Step::Write(command) => self.write(&command).map(Reply::Written),
                         Step::Read(command) => self.read(command),
+                        Step::TransactWrite(it) => {
+                            self.transact_write(&it).map(Reply::TransactWriteItems)
+                        }
+                        Step::TransactGet(it) => {
+                            self.transact_get(&it).map(Reply::TransactGetItems)
+                        }
                     };
                     pending.reply(steps.into_iter().map(run).collect())
                 }

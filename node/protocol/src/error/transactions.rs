@@ -46,7 +46,7 @@ impl ApiError {
 
     /// What this is called as the reason of an action; `None` if it fails the whole request instead.
     pub fn reason_code(&self) -> Option<&'static str> {
-        const CODES: [(ErrorCode, &str); 6] = [
+        const CODES: [(ErrorCode, &str); 7] = [
             (ErrorCode::ConditionalCheckFailedException, "ConditionalCheckFailed"),
             (ErrorCode::TransactionConflictException, "TransactionConflict"),
             (
@@ -54,10 +54,21 @@ impl ApiError {
                 "ItemCollectionSizeLimitExceeded",
             ),
             (ErrorCode::ProvisionedThroughputExceededException, "ProvisionedThroughputExceeded"),
+            (ErrorCode::DuplicateItemException, "DuplicateItem"),
             (ErrorCode::ThrottlingException, "ThrottlingError"),
             (ErrorCode::ValidationException, "ValidationError"),
         ];
         CODES.iter().find(|(code, _)| *code == self.code).map(|(_, name)| *name)
+    }
+
+    /// What this is called as the error of one statement of a batch, where nothing fails the whole request.
+    pub fn member_code(&self) -> &'static str {
+        const CODES: [(ErrorCode, &str); 2] = [
+            (ErrorCode::ResourceNotFoundException, "ResourceNotFound"),
+            (ErrorCode::AccessDeniedException, "AccessDenied"),
+        ];
+        let other = || CODES.iter().find(|(code, _)| *code == self.code).map(|(_, name)| *name);
+        self.reason_code().or_else(other).unwrap_or("InternalServerError")
     }
 
     pub(super) fn write_cancellation_reasons(&self, body: &mut JsonWriter) {

@@ -139,6 +139,7 @@ fn base(operation: &str) -> Value {
             json!({"TransactItems": [{"Get": {"TableName": "table", "Key": key}}]})
         }
         "ExecuteStatement" => json!({"Statement": "SELECT * FROM music"}),
+        "ExecuteTransaction" => json!({"TransactStatements": [base("ExecuteStatement")]}),
         "BatchExecuteStatement" => json!({"Statements": [base("ExecuteStatement")]}),
         "TagResource" => json!({"ResourceArn": arn, "Tags": [{"Key": "a", "Value": "b"}]}),
         "UntagResource" => json!({"ResourceArn": arn, "TagKeys": ["a"]}),
