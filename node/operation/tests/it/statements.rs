@@ -281,9 +281,10 @@ proptest! {
     #[test]
     fn a_select_finds_what_a_scan_with_its_filter_finds(
         keys in prop::sample::subsequence(vec!["a", "b", "it's", "none"], 0..=3).prop_shuffle(),
-        condition in any_condition(),
+        // A single predicate most often narrows the range, and small pages end on its bounds.
+        condition in prop_oneof![any_predicate(), any_condition()],
         (by_partition, by_sort) in (any::<bool>(), any::<bool>()),
-        (limit, literals) in (1..20_usize, any::<u64>()),
+        (limit, literals) in (select(&[1, 1, 2, 3, 20][..]), any::<u64>()),
     ) {
         let mut world = furnished(World::forwarding());
         let mut condition = condition;
