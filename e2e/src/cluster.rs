@@ -13,7 +13,7 @@ use std::{io, process};
 
 use aws_sdk_dynamodb::Client;
 use rustls::pki_types::ServerName;
-use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::process::Command;
 use tokio_rustls::TlsConnector;
@@ -347,6 +347,20 @@ impl Cluster {
         command.args(["admin", "--json", "--config"]);
         command.arg(self.data(at).with_file_name("node.yaml"));
         command
+    }
+
+    /// The value of a metric without labels at a member.
+    ///
+    /// # Panics
+    /// If the member does not run, expects TLS, or has no such metric.
+    pub async fn metric(&self, at: usize, name: &str) -> f64 {
+        let address = self.members.get(at).expect("the cluster has this member").address;
+        let mut stream = TcpStream::connect((address, ADMIN_PORT)).await.expect("the node runs");
+        stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await.expect("it is read");
+        let mut page = String::new();
+        stream.read_to_string(&mut page).await.expect("the node answers");
+        let value = |line: &str| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok();
+        page.lines().find_map(value).unwrap_or_else(|| panic!("no {name} in:\n{page}"))
     }
 
     /// Fails if a process panicked, or ended by itself.

@@ -18,10 +18,10 @@ mod leaderless;
 mod load;
 mod moves;
 mod one_database;
-mod outage;
+pub(crate) mod outage;
 mod pages;
 mod rolling;
-mod watch;
+pub(crate) mod watch;
 mod writer;
 
 use stator_e2e::cluster::Cluster;
