@@ -9,6 +9,7 @@ mod queries;
 mod reads;
 mod refusals;
 mod scans;
+mod transactions;
 mod updates;
 mod words;
 
@@ -70,6 +71,9 @@ struct Counts {
     updates: u64,
     reads: u64,
     batches: u64,
+    /// Transactions that succeeded, and those that were cancelled.
+    transactions: u64,
+    cancelled: u64,
     pages: u64,
     tables: u64,
     kills: u64,
@@ -103,12 +107,14 @@ struct Run {
 impl Run {
     fn report(&self, seed: u64, operations: u64) {
         let Counts { writes, updates, reads, batches, pages, tables, kills, .. } = &self.counts;
-        let Counts { indexed, streamed, invalid, failed, .. } = &self.counts;
+        let Counts { indexed, streamed, invalid, failed, transactions, cancelled, .. } =
+            &self.counts;
         let requests = self.refusals.tap().requests();
         let spoilt: u64 = self.refusals.by_group().values().sum();
         assert!(*updates > operations / 20 && *failed > operations / 40, "{updates}, {failed}");
         assert!(spoilt > operations / 10, "{spoilt}");
         assert!(*indexed > 0 && *streamed > 0, "{indexed}, {streamed}");
+        assert!(*transactions > operations / 50 && *cancelled > 0, "{transactions}, {cancelled}");
         let asked = if operations < OPERATIONS_OF_ACCEPTANCE { 0 } else { REQUESTS_OF_ACCEPTANCE };
         assert!(requests >= asked, "{requests}");
         let by_group = self.refusals.by_group().iter();
@@ -124,6 +130,8 @@ impl Run {
             ("refused_for_what_is_stored", invalid),
             ("reads", reads),
             ("batches", batches),
+            ("transactions", transactions),
+            ("cancelled", cancelled),
             ("pages", pages),
             ("table_changes", tables),
             ("kills", kills),
@@ -154,6 +162,8 @@ impl Run {
             (true, 480..540) => self.get_batch(random).await,
             (true, 540..565) => self.scan(name, random).await,
             (true, 600..660 | 780..860) => self.query(name, random).await,
+            (true, 860..910) => self.transact_write(random).await,
+            (true, 910..925) => self.transact_get(random).await,
             (true, _) => self.get(name, random).await,
         }
     }

@@ -146,11 +146,14 @@ fn write_request(write: &Write, random: &mut Random) -> WriteRequest {
 }
 
 /// Each table has its figure.
-fn assert_all_charged(consumed: &[ConsumedCapacity], expected: &BTreeMap<String, Units>) {
+pub(super) fn assert_all_charged(
+    consumed: &[ConsumedCapacity],
+    expected: &BTreeMap<String, Units>,
+) {
     assert_eq!(consumed.len(), expected.len());
     for figures in consumed {
         let name = figures.table_name().expect("a name");
-        let range = expected.get(name).expect("a table of the batch");
+        let range = expected.get(name).expect("a table of the request");
         assert_charged(figures.capacity_units(), range);
     }
 }

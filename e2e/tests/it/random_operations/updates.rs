@@ -17,13 +17,13 @@ use super::words::{Verdict, Words, judge, on_failure};
 use super::{Run, draw_target};
 
 /// An update as it is drawn.
-struct Drawn {
+pub(super) struct Drawn {
     schema: Schema,
-    key: Item,
-    before: Option<Item>,
-    actions: Vec<Action>,
-    demand: Demand,
-    legacy: bool,
+    pub(super) key: Item,
+    pub(super) before: Option<Item>,
+    pub(super) actions: Vec<Action>,
+    pub(super) demand: Demand,
+    pub(super) legacy: bool,
 }
 
 impl Run {
@@ -72,7 +72,7 @@ impl Run {
         self.counts.updates += 1;
     }
 
-    fn draw_update(&self, name: &str, random: &mut Random) -> Drawn {
+    pub(super) fn draw_update(&self, name: &str, random: &mut Random) -> Drawn {
         let table = self.model.get(name).expect("the table exists");
         let schema = table.schema().clone();
         let key = draw_target(table, random);
@@ -106,7 +106,7 @@ const OTHER_TYPE: &str = "Type mismatch for attribute to update";
 
 impl Drawn {
     /// What the update leaves, if the condition holds.
-    fn after(&self) -> Result<Option<Item>, Vec<String>> {
+    pub(super) fn after(&self) -> Result<Option<Item>, Vec<String>> {
         let after = update(self.before.as_ref(), &self.key, &self.actions);
         let after = after.map_err(|reasons| {
             let text = |reason: &&str| {
@@ -121,7 +121,7 @@ impl Drawn {
 
     /// What is wrong with it before any item is looked at: it sets the key of an index to what that cannot
     /// hold.
-    fn static_complaints(&self) -> Vec<String> {
+    pub(super) fn static_complaints(&self) -> Vec<String> {
         let literal = |action: &Action| match action {
             Action::Set(path, Source::Value(value)) => {
                 let item = Item::from([(path.head.clone(), value.clone())]);
@@ -132,7 +132,7 @@ impl Drawn {
         self.actions.iter().filter_map(literal).collect()
     }
 
-    fn verdict(&self, after: &Result<Option<Item>, Vec<String>>) -> Verdict {
+    pub(super) fn verdict(&self, after: &Result<Option<Item>, Vec<String>>) -> Verdict {
         let item = self.before.clone().unwrap_or_default();
         let complaints = self.static_complaints();
         match (self.demand.holds(&item), after) {
