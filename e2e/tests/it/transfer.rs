@@ -134,9 +134,8 @@ impl<Host> Rig<Host> {
         self.import_ended(&import_begun(request).await).await
     }
 
-    /// The items of a table by their keys, once it serves.
+    /// The items of a table by their keys.
     async fn items(&self, table: &str) -> BTreeMap<String, Item> {
-        until_active(&self.client, table).await;
         let pages = self.client.scan().table_name(table).consistent_read(true).into_paginator();
         let items: Vec<Item> = pages.items().send().try_collect().await.expect("it can be read");
         items.into_iter().map(|item| (item["pk"].as_s().expect("a string").clone(), item)).collect()

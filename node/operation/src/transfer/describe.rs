@@ -1,10 +1,12 @@
 //! DescribeExport, DescribeImport, ListExports and ListImports ("DescribeExport" and the others, API reference).
 //! Lists begin with the newest job.
 
+use std::borrow::Cow;
+
 use serde::de::MapAccess;
 use stator_catalog::Catalog;
-use stator_model::UnixMillis;
 use stator_model::transfer::{Job, JobId};
+use stator_model::{TableStatus, UnixMillis};
 use stator_protocol::{ApiError, JsonKind, Scope, Shape, parse, read_members};
 
 use super::description::{job_arn, write_summary};
@@ -142,7 +144,7 @@ impl Describe {
                 table.local_name(service)?;
                 match id.and_then(|id| catalog.job(id)).filter(|job| job_arn(job, service) == *arn)
                 {
-                    Some(job) => Ok(described(job, service)),
+                    Some(job) => Ok(described(&shown(job, catalog), service)),
                     None if self.is_export => Err(ApiError::export_not_found(arn)),
                     None => Err(ApiError::import_not_found(arn)),
                 }
@@ -159,18 +161,18 @@ impl Describe {
                         && before.is_none_or(|before| job.id < before)
                         && name.is_none_or(|name| is_of(job, name))
                 });
-                Ok(self.list(jobs, *limit, service))
+                Ok(self.list(jobs.map(|job| shown(job, catalog)), *limit, service))
             }
         }
     }
 
     fn list<'a>(
         &self,
-        mut jobs: impl Iterator<Item = &'a Job>,
+        mut jobs: impl Iterator<Item = Cow<'a, Job>>,
         limit: usize,
         service: &ServiceInfo,
     ) -> Reply {
-        let page: Vec<&Job> = jobs.by_ref().take(limit).collect();
+        let page: Vec<_> = jobs.by_ref().take(limit).collect();
         reply(|reply| {
             reply.member(words(self.is_export).list).array(|list| {
                 page.iter().for_each(|job| list.object(|it| write_summary(it, job, service)));
@@ -179,6 +181,16 @@ impl Describe {
                 reply.member("NextToken").text(&token(last.id, self.is_export));
             }
         })
+    }
+}
+
+/// A job as clients see it. An import has ended for them once its table serves, which is a moment after its last item.
+fn shown<'a>(job: &'a Job, catalog: &Catalog) -> Cow<'a, Job> {
+    let is_creating =
+        catalog.table(&job.table.id).is_some_and(|it| it.status == TableStatus::Creating);
+    match job.export().is_none() && is_creating {
+        true => Cow::Owned(Job { end: None, ..job.clone() }),
+        false => Cow::Borrowed(job),
     }
 }
 
