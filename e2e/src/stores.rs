@@ -103,12 +103,15 @@ impl Database {
         self.node.process()
     }
 
-    /// Runs `stator-node admin`, and returns what it prints, also if it fails.
+    /// Runs `stator-node admin`, and returns what it prints, also if it fails: null if it succeeds without a word.
     ///
     /// # Panics
-    /// If it prints no JSON.
+    /// If it prints anything else than JSON.
     pub async fn admin(&self, ask: &str) -> (bool, Value) {
         let output = self.run_admin(ask, &[]).await;
+        if output.status.success() && output.stdout.is_empty() {
+            return (true, Value::Null);
+        }
         let printed = serde_json::from_slice(&output.stdout);
         (output.status.success(), printed.unwrap_or_else(|_| panic!("{ask}: {output:?}")))
     }

@@ -4,9 +4,10 @@ use std::fs;
 
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::types::{BackupStatus, TableStatus};
-use stator_e2e::client::{client, make_table, until_active};
+use stator_e2e::client::{client, make_table, until_active, until_gone};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::site::Site;
+use stator_e2e::stores::Database;
 use stator_e2e::wait::eventually;
 use stator_e2e::writers::{PK, SK, number, put};
 
@@ -75,6 +76,32 @@ async fn a_backup_and_a_restore_go_on_after_kill_9() {
     let table = after.describe_table().table_name("again").send().await.unwrap().table.unwrap();
     assert_eq!(table.item_count, Some(LARGE_ITEMS.cast_signed()), "none is counted twice");
     site.assert_no_panic();
+}
+
+#[tokio::test]
+async fn a_restore_that_waits_halfway_says_why_and_is_cancelled() {
+    let mut site = Site::new();
+    site.add_argument("--eventual");
+    let database = Database::on(site).await;
+    let client = &database.client;
+    make_table(client, "orders", PK, Some(SK)).await;
+    let then = write_large(client, "orders").await;
+    let arn = back_up(client, "orders").await;
+    until_available(client, &arn).await;
+    let last_parts = files(&database.site().data().join("objects"), "/000001");
+    last_parts.iter().for_each(|part| flip_a_bit(part));
+    let request = client.restore_table_from_backup().backup_arn(&arn).target_table_name("again");
+    request.send().await.unwrap();
+    let says_why = async || database.admin("tables").await.1.to_string().contains("/000001");
+    eventually("the restore to wait", LIMIT, async || says_why().await.then_some(())).await;
+
+    assert!(database.admin("restore cancel again").await.0);
+    until_gone(client, "again").await;
+    client.delete_backup().backup_arn(&arn).send().await.expect("the backup is not in use");
+    make_table(client, "again", PK, Some(SK)).await;
+    assert_eq!(read(client, "again", None).await, Rounds::new());
+    assert_eq!(read(client, "orders", None).await, then);
+    database.site().assert_no_panic();
 }
 
 /// The member that leads the first partition of a table, if that is known.
