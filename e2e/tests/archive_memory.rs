@@ -26,7 +26,8 @@ const MEGABYTES: u64 = 20;
 const NOISE_BYTES: usize = 5_000;
 const BATCH: u64 = 25;
 const BATCHES_AT_ONCE: usize = 4;
-const PHASES: [&str; 4] = ["archived", "restored", "exported", "imported"];
+/// The first is there to compare with: what the store of a node takes for so many items.
+const PHASES: [&str; 5] = ["written", "archived", "restored", "exported", "imported"];
 /// By how much a peak may be higher, in MiB: a smaller table does not fill the caches and buffers of a node.
 const MARGIN: u64 = 256;
 
@@ -105,7 +106,8 @@ async fn phase<T>(
 async fn peaks(megabytes: u64) -> Vec<u64> {
     println!("a table of {megabytes} MB");
     let (database, mut peaks) = (Database::start(Site::new()).await, Vec::new());
-    let expected = fill(&database.client, megabytes).await;
+    let write = async |database: &Database| fill(&database.client, megabytes).await;
+    let (database, expected) = phase(database, &mut peaks, write).await;
     let (database, ()) = phase(database, &mut peaks, Database::enable_recovery).await;
     let second = next_second().await;
     let (database, ()) = phase(database, &mut peaks, async |database| {
