@@ -5,3 +5,4 @@ mod interplay;
 mod limits;
 mod lists;
 mod money;
+mod tries;

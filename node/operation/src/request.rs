@@ -189,9 +189,14 @@ impl Request {
         }
     }
 
-    /// Whether it is a transaction that writes.
+    /// Whether it is a transaction that may write.
     pub const fn may_have_token(&self) -> bool {
-        matches!(self, Self::Items(ItemRequest::TransactWriteItems(_)))
+        let Self::Items(request) = self else { return false };
+        matches!(
+            request,
+            ItemRequest::TransactWriteItems(_)
+                | ItemRequest::Statements(StatementRequest::Transaction(_))
+        )
     }
 
     /// Whether it may take long though it is short.
