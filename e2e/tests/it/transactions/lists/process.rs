@@ -175,14 +175,18 @@ impl Process {
     }
 }
 
-/// Each answer but InternalServerError promises that nothing was done.
+/// Whether an error leaves it open that the request is done.
 fn may_be_done(error: &SdkError<impl ProvideErrorMetadata + Debug>) -> bool {
-    if matches!(error.code(), Some("TransactionCanceledException" | "TransactionConflictException"))
-    {
-        return false;
+    match error.code() {
+        Some("TransactionCanceledException" | "TransactionConflictException") => false,
+        Some("ServiceUnavailable") => false,
+        // Also for a token that is sent once: an attempt may meet what an earlier one of the same request has left.
+        Some("TransactionInProgressException") => true,
+        _ => {
+            assert_outage(error);
+            true
+        }
     }
-    assert_outage(error);
-    error.code() != Some("ServiceUnavailable")
 }
 
 /// A transaction that writes can read only by a condition.
