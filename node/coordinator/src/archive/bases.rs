@@ -142,10 +142,12 @@ async fn upload_base(
     }
     // IMPORTANT: a base is of no use without the changes that were made while it was read.
     loop {
-        match base.look(|source| Ok(source.progress.is_some_and(|it| it.until >= last))) {
+        match base.look(|source| Ok((source.progress, source.closed))) {
             None => return Ok(false),
-            Some(true) => break,
-            Some(false) => upload.want(last),
+            Some((Some(progress), _)) if progress.until >= last => break,
+            Some((_, closed)) if closed >= last => upload.want(last),
+            // An intent is open. A round at once would get no further, and would lead here again.
+            Some(_) => {}
         }
         within(here, LOOK_EVERY, upload.packed.notified()).await;
     }
