@@ -192,12 +192,13 @@ impl<E: Environment> Run<'_, E> {
     /// The answer if actions were refused. Perhaps that is because an earlier request with the token has committed.
     async fn refuse(&self, reasons: Vec<Option<ApiError>>) -> Result<Output, ApiError> {
         let has = |code| reasons.iter().flatten().find(|error| error.code() == code);
-        if let Some(error) =
-            has(ErrorCode::TransactionInProgressException).or(has(ErrorCode::ServiceUnavailable))
-        {
+        let in_progress = has(ErrorCode::TransactionInProgressException);
+        // Without a token it has met what is left of its own attempt before.
+        let of_token = in_progress.filter(|_| self.transaction.row().is_some());
+        if let Some(error) = of_token.or(has(ErrorCode::ServiceUnavailable)) {
             return Err(error.clone());
         }
-        if has(ErrorCode::InternalServerError).is_some() {
+        if in_progress.or(has(ErrorCode::InternalServerError)).is_some() {
             return Err(ApiError::unavailable());
         }
         if self.transaction.row().is_some() {
