@@ -14,37 +14,20 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::select;
 use stator_archive::{Bucket, BucketError, Scratch};
-use stator_coordinator::archive::ArchiveSettings;
-use stator_coordinator::transactions::TransactionSettings;
 use stator_coordinator::{Calls, Environment, Lost, Noted, Question, Settings, Shared, within};
 use stator_model::{
     DEFAULT_STORE, NodeId, ObjectStore, PartitionId, StartNumber, TableId, Timestamp, UnixMillis,
 };
 use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
-use stator_replica::{Event, Now, Published, STALENESS};
+use stator_replica::{Event, Now, Published};
 use stator_store::{Engine, MemoryEngine};
 
 use crate::owner::Statement;
 use crate::random::Random;
 use crate::stores::Stores;
 use crate::task::{Parts, Pause};
-
-/// Little at one time, so that much takes several goes.
-pub const SETTINGS: Settings = Settings {
-    shortest_export: stator_operation::transfer::SHORTEST_PERIOD,
-    staleness: STALENESS,
-    fed_at_once: 3,
-    position_noted_every: Duration::from_millis(200),
-    expired_at_once: 3,
-    changes_kept: Duration::from_millis(2_500),
-    keeps_streams: false,
-    looked_at_once: 3,
-    // As long as there is anything to do, there may be more.
-    many_records: 1,
-    archive: ArchiveSettings::SERVER,
-    transactions: TransactionSettings::SERVER,
-};
+use crate::tuning::Tuning;
 
 /// What another node is asked for.
 #[derive(Debug)]
@@ -89,6 +72,8 @@ pub struct About {
     pub followed: bool,
     /// Items that had expired and were deleted.
     pub expired: u64,
+    /// Attempts of transactions that were cancelled in their rows.
+    pub abandoned: u64,
 }
 
 impl About {
@@ -109,6 +94,7 @@ pub struct Surroundings {
     shared: Shared,
     calls: Calls,
     stores: Option<Arc<Stores>>,
+    tuning: Arc<Tuning>,
     inner: Mutex<Inner>,
 }
 
@@ -123,6 +109,8 @@ struct Inner {
     timers: BTreeMap<u64, (Duration, Waker)>,
     watchers: BTreeMap<u64, Waker>,
     waits: u64,
+    /// For how many milliseconds the task whose turn it is may be held up.
+    naps: u64,
     traces: Traces,
 }
 
@@ -130,7 +118,7 @@ impl Surroundings {
     /// Those of a process that begins.
     pub fn new(
         (id, has_peers): (NodeId, bool),
-        (engine, stores): (MemoryEngine, Option<Arc<Stores>>),
+        (engine, stores, tuning): (MemoryEngine, Option<Arc<Stores>>, Arc<Tuning>),
         (now, random): (Now, Random),
     ) -> Arc<Self> {
         let calls = Calls::new(random.clone().bits());
@@ -143,6 +131,7 @@ impl Surroundings {
             timers: BTreeMap::new(),
             watchers: BTreeMap::new(),
             waits: 0,
+            naps: 0,
             traces: Traces::default(),
         };
         let service = ServiceInfo {
@@ -151,7 +140,7 @@ impl Surroundings {
             takes_encryption: false,
         };
         let (shared, inner) = (Shared::default(), Mutex::new(inner));
-        Arc::new(Self { id, has_peers, service, engine, shared, calls, stores, inner })
+        Arc::new(Self { id, has_peers, service, engine, shared, calls, stores, tuning, inner })
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
@@ -171,7 +160,9 @@ impl Surroundings {
     /// It is so late.
     pub fn set_time(&self, now: Now) {
         let mut inner = self.lock();
-        inner.now = now;
+        if std::mem::replace(&mut inner.now, now).running == now.running {
+            return;
+        }
         let due = inner.timers.extract_if(.., |_, (at, _)| *at <= now.running);
         let due: Vec<Waker> = due.map(|(_, (_, waker))| waker).collect();
         drop(inner);
@@ -203,6 +194,19 @@ impl Surroundings {
         self.lock().traces.about.table = table;
     }
 
+    /// The task whose turn it is may be held up for so many milliseconds, wherever another thread could get in between.
+    pub fn set_naps(&self, millis: u64) {
+        self.lock().naps = millis;
+    }
+
+    async fn nap(&self) {
+        let millis = {
+            let Inner { naps, random, .. } = &mut *self.lock();
+            if *naps > 0 && random.chance(1, 5) { random.below(*naps) } else { 0 }
+        };
+        self.sleep(Duration::from_millis(millis)).await;
+    }
+
     /// What the last step left.
     pub fn take_traces(&self) -> Traces {
         std::mem::take(&mut self.lock().traces)
@@ -223,7 +227,7 @@ impl Environment for Surroundings {
     }
 
     fn settings(&self) -> &Settings {
-        self.stores.as_ref().map_or(&SETTINGS, |stores| stores.settings())
+        self.tuning.settings()
     }
 
     fn shared(&self) -> &Shared {
@@ -285,8 +289,9 @@ impl Environment for Surroundings {
         select(pin!(newer), pin!(self.sleep(limit))).await;
     }
 
-    fn step(&self) -> impl Future<Output = ()> + Send {
-        Pause::default()
+    async fn step(&self) {
+        self.nap().await;
+        Pause::default().await;
     }
 
     async fn read_apart<T: Send + 'static>(
@@ -322,6 +327,7 @@ impl Environment for Surroundings {
         bytes: Bytes,
         remaining: Duration,
     ) -> Result<Bytes, Lost> {
+        self.nap().await;
         let call = self.calls.begin(to);
         let asked = Outgoing { to, call: call.number(), question, bytes };
         {
@@ -365,6 +371,7 @@ impl Environment for Surroundings {
                 inner.traces.strange = Some(format!("{what} of {from} is not understood: {error}"));
             }
             Noted::Expired => inner.traces.about.expired += 1,
+            Noted::AttemptCancelled => inner.traces.about.abandoned += 1,
             Noted::ChangesOutdated(until) => inner.traces.outdated = Some(until),
             Noted::ArchiveGap { table, to, .. } => {
                 inner.traces.statements.push(Statement::Gap(table, to));
@@ -377,7 +384,6 @@ impl Environment for Surroundings {
             }
             Noted::IndexFed(_)
             | Noted::Conflict
-            | Noted::AttemptCancelled
             | Noted::JobWaits { .. }
             | Noted::Split { .. }
             | Noted::IndexRebuilt { .. }

@@ -1,5 +1,6 @@
 //! What nodes do for clients, for each other and by themselves: the functions of the server, as tasks.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -7,12 +8,14 @@ use stator_admin::api::Command;
 use stator_coordinator::archive::{self, Work};
 use stator_coordinator::items::Sent;
 use stator_coordinator::operators::{self, Order};
+use stator_coordinator::transactions::Finishing;
 use stator_coordinator::{
     Environment as _, Question, expiry, held, indexes, items, loads, serve, splits, tables,
     throughput, transactions, upkeep,
 };
 use stator_model::{Expiry, NodeId, PartitionId, TableId};
 use stator_operation::feed::Feed;
+use stator_operation::transaction::Try;
 use stator_operation::{ItemWork, Operation, Reply, Request};
 use stator_protocol::ApiError;
 use stator_replica::ReplicaHandle;
@@ -46,7 +49,7 @@ async fn answer(
     match request {
         Request::Items(request) => {
             let work = items::check(here, request, sent).await?;
-            here.concerns(table_of(&work));
+            here.concerns(tables_of(&work).first().copied());
             here.step().await;
             items::carry_out(here, work).await
         }
@@ -63,19 +66,34 @@ async fn answer(
     }
 }
 
-/// The life of the table that a request means.
-fn table_of(work: &ItemWork) -> Option<TableId> {
+/// Answers a request about items that means these lives of tables. With any other it is not found.
+///
+/// # Errors
+/// What the client gets instead.
+pub async fn about_tables(
+    here: Arc<Surroundings>,
+    tables: BTreeSet<TableId>,
+    request: Request,
+    (operation, body, tried): (Operation, Vec<u8>, Option<Try>),
+) -> Result<Reply, ApiError> {
+    let Request::Items(request) = request else { return Err(ApiError::internal()) };
+    let work = items::check(&*here, request, Sent { tried, ..Sent::new(operation, &body) }).await?;
+    if tables_of(&work) != tables {
+        return Err(ApiError::table_not_found());
+    }
+    here.step().await;
+    items::carry_out(&*here, work).await
+}
+
+/// The lives of the tables that a request means. Reads and batches of these clients have one.
+fn tables_of(work: &ItemWork) -> BTreeSet<TableId> {
     match work {
-        ItemWork::Write(command) => Some(command.table()),
-        ItemWork::Batch(batch) => batch.commands().next().map(|command| command.table()),
-        ItemWork::Read(command) => command.next().map(|part| part.table),
-        ItemWork::TransactWrite(transaction) => {
-            transaction.items().next().map(|(table, _)| table.id)
-        }
-        ItemWork::TransactGet(transaction) => {
-            transaction.first_looks(false).next().map(|part| part.table)
-        }
-        ItemWork::Statements(work) => work.plans.first().map(|(table, _)| *table),
+        ItemWork::Write(command) => [command.table()].into(),
+        ItemWork::Batch(batch) => batch.commands().take(1).map(|it| it.table()).collect(),
+        ItemWork::Read(command) => command.next().iter().map(|part| part.table).collect(),
+        ItemWork::TransactWrite(write) => write.items().map(|(table, _)| table.id).collect(),
+        ItemWork::TransactGet(get) => get.first_looks(false).map(|part| part.table).collect(),
+        ItemWork::Statements(work) => work.plans.iter().map(|(table, _)| *table).collect(),
     }
 }
 
@@ -132,6 +150,8 @@ pub struct OwnTask {
     pub purpose: Purpose,
     /// How far it is. Says in the end whether there may be more to do.
     pub task: Task<bool>,
+    /// For how many milliseconds it may be held up between two steps.
+    pub naps: u64,
 }
 
 /// For what a node does something by itself.
@@ -153,6 +173,12 @@ pub enum Purpose {
     Archive(Work),
     /// The owner of the tables has asked for something.
     Owner,
+    /// The items of an attempt are finished.
+    Finishing,
+    /// Attempts that were abandoned are ended.
+    Abandoned,
+    /// Rows of transactions that have had their time are deleted.
+    Rows,
 }
 
 impl Purpose {
@@ -163,6 +189,31 @@ impl Purpose {
 }
 
 impl OwnTask {
+    fn new(purpose: Purpose, work: impl Future<Output = bool> + Send + 'static) -> Self {
+        Self { purpose, task: Task::new(work), naps: 0 }
+    }
+
+    /// What is left to do of an attempt.
+    pub fn finishing(here: Arc<Surroundings>, finishing: Finishing) -> Self {
+        Self::new(Purpose::Finishing, async move {
+            finishing.run(&*here).await;
+            false
+        })
+    }
+
+    /// A look for attempts that were abandoned.
+    pub fn abandoned(here: Arc<Surroundings>) -> Self {
+        Self::new(
+            Purpose::Abandoned,
+            async move { transactions::upkeep::end_abandoned(&*here).await },
+        )
+    }
+
+    /// A look for rows that have had their time.
+    pub fn rows(here: Arc<Surroundings>) -> Self {
+        Self::new(Purpose::Rows, async move { transactions::upkeep::delete_rows(&*here).await })
+    }
+
     /// A feed that begins.
     pub fn feed(here: Arc<Surroundings>, handle: Arc<ReplicaHandle>, index: TableId) -> Self {
         let purpose = Purpose::Feed(handle.partition(), index);
@@ -170,7 +221,7 @@ impl OwnTask {
             indexes::feed(&*here, handle, index).await;
             false
         };
-        Self { purpose, task: Task::new(feed) }
+        Self::new(purpose, feed)
     }
 
     /// The split of a partition.
@@ -180,7 +231,7 @@ impl OwnTask {
             splits::carry_out(&*here, parent).await;
             false
         };
-        Self { purpose, task: Task::new(split) }
+        Self::new(purpose, split)
     }
 
     /// Feeds that arrive late, the newest first.
@@ -191,14 +242,14 @@ impl OwnTask {
             }
             false
         };
-        Self { purpose: Purpose::LateFeeds, task: Task::new(take) }
+        Self::new(Purpose::LateFeeds, take)
     }
 
     /// A look for what has expired.
     pub fn expiry(here: Arc<Surroundings>) -> Self {
         let expire =
             async move { !expiry::expire_since(&*here, Expiry::default(), here.wall()).await };
-        Self { purpose: Purpose::Expiry, task: Task::new(expire) }
+        Self::new(Purpose::Expiry, expire)
     }
 
     /// What an operator asks for.
@@ -208,7 +259,7 @@ impl OwnTask {
             let _ = operators::operate(&*here, &Order::Command(command)).await;
             false
         };
-        Self { purpose: Purpose::Operator, task: Task::new(operate) }
+        Self::new(Purpose::Operator, operate)
     }
 
     /// Work for the archive.
@@ -217,7 +268,7 @@ impl OwnTask {
             archive::run(&*here, work).await;
             false
         };
-        Self { purpose: Purpose::Archive(work), task: Task::new(run) }
+        Self::new(Purpose::Archive(work), run)
     }
 
     /// What the owner of the tables asks for.
@@ -226,7 +277,7 @@ impl OwnTask {
             wish.ask(&here).await;
             false
         };
-        Self { purpose: Purpose::Owner, task: Task::new(ask) }
+        Self::new(Purpose::Owner, ask)
     }
 
     /// A look at the records of partitions.
@@ -235,6 +286,6 @@ impl OwnTask {
             upkeep::give_back(&*here).await;
             upkeep::keep_up(&*here, None).await
         };
-        Self { purpose: Purpose::Upkeep, task: Task::new(keep_up) }
+        Self::new(Purpose::Upkeep, keep_up)
     }
 }

@@ -11,6 +11,7 @@ use stator_model::{TableId, TableStatus};
 use crate::content::{KeyNumber, WriteNumber};
 use crate::item::{Condition, Content, Shown, WriteKind};
 use crate::linear::{Call, Moment};
+use crate::lists::Lists;
 
 /// A register: one key in one life of a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -128,6 +129,15 @@ impl Times {
         }
     }
 
+    /// Milliseconds from one moment to a later one.
+    pub fn between(&self, one: Moment, other: Moment) -> u64 {
+        let time = |moment| {
+            let last = self.0.partition_point(|(at, _)| *at <= moment).checked_sub(1);
+            last.and_then(|at| self.0.get(at)).map_or(0, |(_, time)| *time)
+        };
+        time(other).saturating_sub(time(one))
+    }
+
     /// A moment that was so many milliseconds before this one, or a little more.
     pub fn before(&self, moment: Moment, millis: u64) -> Moment {
         let last = |count: usize| count.checked_sub(1).and_then(|at| self.0.get(at)).copied();
@@ -168,6 +178,8 @@ pub type Versions = BTreeMap<(u64, KeyNumber), Option<WriteNumber>>;
 pub struct History {
     /// By register.
     pub registers: BTreeMap<Register, RegisterHistory>,
+    /// What clients of transactions asked and saw.
+    pub lists: Lists,
     /// What clients know of versions.
     pub versions: Versions,
     /// When that was.

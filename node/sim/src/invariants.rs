@@ -19,9 +19,11 @@ pub mod progress;
 pub mod ranges;
 pub mod registers;
 pub mod replicas;
+pub mod serial;
 pub mod splits;
 pub mod staleness;
 pub mod statistics;
+pub mod transactions;
 
 use std::collections::HashMap;
 
@@ -32,6 +34,7 @@ use stator_replica::{ApplyTask, Published, Refused};
 
 use self::agreement::Committed;
 use self::archive::ItemWrites;
+use self::transactions::Effects;
 use crate::violation::{Verdict, Violation};
 
 /// The checks that watch a node: they outlive its processes.
@@ -47,6 +50,8 @@ pub struct Watch {
     committed: Vec<Committed>,
     /// What it is about to write of items, if tables are archived.
     item_writes: Option<Vec<ItemWrites>>,
+    /// The effects of the entries that it is about to apply.
+    effects: Vec<Effects>,
     members: members::Report,
     /// It had changes forgotten that were from then or before.
     forgotten: Timestamp,
@@ -71,6 +76,7 @@ impl Watch {
     /// Entries are about to be applied.
     pub fn committed(&mut self, tasks: &[ApplyTask]) {
         self.item_writes.iter_mut().for_each(|writes| writes.extend(ItemWrites::of(tasks)));
+        self.effects.extend(Effects::of(tasks));
         if self.has_peers {
             self.committed.extend(Committed::of(tasks));
             self.members.committed(tasks);
@@ -85,6 +91,11 @@ impl Watch {
     /// The writes of items that came up since the last time.
     pub fn take_item_writes(&mut self) -> Vec<ItemWrites> {
         self.item_writes.as_mut().map(std::mem::take).unwrap_or_default()
+    }
+
+    /// The effects that came up since the last time.
+    pub fn take_effects(&mut self) -> Vec<Effects> {
+        std::mem::take(&mut self.effects)
     }
 
     /// What it said of members since the last time.

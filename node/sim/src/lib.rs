@@ -8,6 +8,7 @@
 //! machine), [`process`] (a mirror of the server's threads), [`environment`] (what the coordination of requests runs on), [`disk`], [`clock`] and
 //! [`network`] (what goes wrong around them), [`item`], [`history`] and [`linear`] (what clients saw, and
 //! whether it can be), [`invariants`] (what must hold). [`run`] makes one run, [`replay`] one with a trace.
+//! Transactions write and read [`lists`]. How nodes are set says [`tuning`].
 //! Where tables are archived there are [`stores`] in a [`bucket`], and an [`owner`] that asks for backups and restores.
 //! [`forming`] is a smaller world, of nodes that are no cluster yet.
 //!
@@ -25,6 +26,7 @@ pub mod history;
 pub mod invariants;
 pub mod item;
 pub mod linear;
+pub mod lists;
 pub mod network;
 pub mod node;
 pub mod owner;
@@ -35,6 +37,7 @@ pub mod run;
 pub mod stores;
 pub mod task;
 pub mod trace;
+pub mod tuning;
 pub mod units;
 pub mod violation;
 pub mod world;

@@ -129,6 +129,11 @@ impl Network {
         due.min().unwrap_or(u64::MAX)
     }
 
+    /// Whether a command on an item is on its way.
+    pub fn has_writes(&self) -> bool {
+        self.messages.iter().any(|it| matches!(it.payload, Payload::Request(_, Question::Write, _)))
+    }
+
     /// Whether nothing passes from one place to the other.
     pub fn is_cut(&self, from: usize, to: usize, time: u64) -> bool {
         self.cuts.get(&(from, to)).is_some_and(|until| time < *until)

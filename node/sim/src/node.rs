@@ -19,6 +19,7 @@ use crate::plan::{Doom, Loss, Moment as Instant, Plan};
 use crate::process::{Actor, Death, Machine, Process};
 use crate::random::Random;
 use crate::stores::Stores;
+use crate::tuning::Tuning;
 
 /// See the module.
 pub struct Node {
@@ -133,7 +134,8 @@ impl Node {
     pub fn start(
         &mut self,
         doom: Option<(Doom, Loss)>,
-        (cluster, plan, stores): ([u8; 16], &Plan, Option<Arc<Stores>>),
+        (cluster, plan): ([u8; 16], &Plan),
+        (stores, tuning): (Option<Arc<Stores>>, Arc<Tuning>),
         (time, moment): (u64, Moment),
         random: &mut Random,
     ) -> Result<(), Death> {
@@ -148,7 +150,7 @@ impl Node {
         let around = (self.id, self.has_peers);
         let around = Surroundings::new(
             around,
-            (self.engine.clone(), stores),
+            (self.engine.clone(), stores, tuning),
             (self.now(time), random.fork()),
         );
         let machine = Machine {

@@ -3,10 +3,12 @@
 use stator_replica::{KEEP, LONGEST_ENTRY};
 
 pub use self::archive::{ArchivePlan, Faults};
+pub use self::transactions::{Step, TransactionPlan};
 use crate::disk::{Aim, Fault, Operation, Phase};
 use crate::random::Random;
 
 mod archive;
+mod transactions;
 
 /// A run.
 #[derive(Clone, Debug)]
@@ -71,6 +73,10 @@ pub struct Plan {
     pub views: u64,
     /// How tables are archived, if they are.
     pub archive: Option<ArchivePlan>,
+    /// How transactions are used, if they are.
+    pub transactions: Option<TransactionPlan>,
+    /// Whether it is one of the runs that are [for them](Self::contended).
+    pub is_contended: bool,
 }
 
 /// What a network does.
@@ -208,6 +214,11 @@ pub enum Doom {
 impl Plan {
     /// The run of this seed.
     pub fn drawn(seed: u64) -> Self {
+        Self::plain(seed).with_transactions()
+    }
+
+    /// Likewise without transactions.
+    pub fn plain(seed: u64) -> Self {
         let mut random = Random::new(seed).fork();
         Self {
             seed,
@@ -240,6 +251,8 @@ impl Plan {
             steer: None,
             views: 0,
             archive: None,
+            transactions: None,
+            is_contended: false,
         }
         .with_short_entries()
     }
@@ -251,6 +264,11 @@ impl Plan {
 
     /// The run of this seed with a cluster of several nodes.
     pub fn cluster(seed: u64) -> Self {
+        Self::plain_cluster(seed).with_transactions()
+    }
+
+    /// Likewise without transactions.
+    pub fn plain_cluster(seed: u64) -> Self {
         let mut random = Random::new(!seed).fork();
         let nodes = if random.chance(1, 6) { 5 } else { 3 };
         Self {
@@ -268,7 +286,7 @@ impl Plan {
             sleep_after: random.within(1, 20) * 100,
             repair_after: random.chance(4, 5).then(|| random.within(500, 3_000)),
             splits: random.chance(1, 2).then(|| random.within(150, 900)),
-            ..Self::drawn(seed)
+            ..Self::plain(seed)
         }
     }
 
@@ -282,6 +300,9 @@ impl Plan {
         let loss = if random.chance(1, 2) { Loss::Power } else { Loss::Process };
         match self.steer {
             Some(Steer { point, power }) => (aimed(point, random), power.unwrap_or(loss)),
+            None if self.is_mostly_transactions() && random.chance(2, 3) => {
+                (Doom::Step(random.within(self.steps / 2, self.steps)), loss)
+            }
             None => drawn(random, self.steps, loss),
         }
     }

@@ -11,11 +11,13 @@
 
 mod archive;
 mod calls;
+mod lists;
 mod messages;
 mod own;
 mod rest;
 mod short;
 mod summary;
+mod transactions;
 mod trouble;
 mod turns;
 mod weights;
@@ -28,10 +30,12 @@ use stator_operation::feed::Feed;
 use stator_protocol::ErrorCode;
 
 use self::archive::Archived;
+use self::lists::{ListClient, ListRequest};
 pub use self::summary::Summary;
 use self::weights::Weights;
 use crate::client::{self, Call};
 use crate::history::History;
+use crate::invariants::transactions::Log;
 use crate::invariants::{agreement, epochs, members, names, registers, staleness};
 use crate::linear::Moment;
 use crate::network::Network;
@@ -40,6 +44,7 @@ use crate::plan::{Doom, Loss, Plan, Weather};
 use crate::process::Death;
 use crate::random::Random;
 use crate::trace::Trace;
+use crate::tuning::Tuning;
 use crate::violation::{Verdict, Violation};
 
 /// See the module.
@@ -56,7 +61,13 @@ pub struct World<'a> {
     weather: Weather,
     weights: Weights,
     clients: Vec<Client>,
+    list_clients: Vec<ListClient>,
+    list_requests: Vec<ListRequest>,
+    /// The node that was last struck after a step of a transaction. Clients of lists like to ask it.
+    struck: Option<usize>,
+    tuning: Arc<Tuning>,
     history: History,
+    log: Log,
     agreement: agreement::Watch,
     members: members::Watch,
     names: names::Watch,
@@ -112,6 +123,7 @@ impl<'a> World<'a> {
     pub fn new(plan: &'a Plan, trace: &'a mut Trace) -> Self {
         let mut random = Random::new(plan.seed);
         let cluster = random.secret();
+        let list_clients = plan.transactions.map_or(0, |it| it.clients);
         Self {
             plan,
             trace,
@@ -123,7 +135,12 @@ impl<'a> World<'a> {
             weather: plan.weather,
             weights: Weights::even(),
             clients: (0..plan.clients).map(|_| Client::default()).collect(),
+            list_clients: (0..list_clients).map(|_| ListClient::default()).collect(),
+            list_requests: Vec::new(),
+            struck: None,
+            tuning: Arc::new(Tuning::new(plan)),
             history: History::default(),
+            log: Log::default(),
             agreement: agreement::Watch::default(),
             members: members::Watch::default(),
             names: names::Watch::default(),
@@ -161,6 +178,7 @@ impl<'a> World<'a> {
                 (0..self.nodes.len()).for_each(|at| self.crash(at, loss));
             }
         }
+        self.check_transactions()?;
         self.names.forget_refused(&mut self.history);
         names::hold(&self.history)?;
         self.summary.undecided = registers::hold(&self.history)?;
@@ -268,9 +286,10 @@ impl<'a> World<'a> {
 
     fn start(&mut self, at: usize, doom: Option<(Doom, Loss)>) -> Result<(), Death> {
         let stores = self.archived.as_ref().map(|it| Arc::clone(&it.stores));
-        let (cluster, when) = ((self.cluster, self.plan, stores), (self.time, self.moment));
+        let (cluster, when) = ((self.cluster, self.plan), (self.time, self.moment));
+        let shared = (stores, Arc::clone(&self.tuning));
         let Some(node) = self.nodes.get_mut(at) else { return Ok(()) };
-        node.start(doom, cluster, when, &mut self.random)?;
+        node.start(doom, cluster, shared, when, &mut self.random)?;
         self.trace.note(format_args!("{} n{} starts", self.moment, at + 1));
         Ok(())
     }
@@ -367,6 +386,7 @@ impl<'a> World<'a> {
                 client::lost(&mut self.history, ask, called, flight.about);
             }
         }
+        self.lose_list_requests(at);
         self.moment += 1;
     }
 

@@ -29,8 +29,8 @@ Whoever looks for defects must find them, or proves nothing. So each of these ca
 rule, at the place where that rule is kept; there the code says `planted!(Name)`. Only a build with `--cfg planted` has
 them, never a release. `make planted` arms one after the other and runs the simulator until a check finds it.
 
-The last column names the run and its seed: a single node, a cluster, either with tables that are archived, nodes that
-are forming a cluster, or the units of a table.
+The last column names the run and its seed: a single node, a cluster, nodes that are forming a cluster, or the units of a
+table. `archived` runs have archived tables, `contended` runs little but transactions, and `plain` runs no transactions.
 `stopped` means that the node ended itself, by a check of its own, although nothing had failed; `panic` that an
 assertion in it did not hold; `replies` that a client got what cannot be; `forming` that there were two clusters, or
 none; `units` that a table got too many, or too few. Every other check is explained in the file of its name in
@@ -47,19 +47,27 @@ enum World {
     Forming,
     Node,
     Cluster,
+    ContendedNode,
+    ContendedCluster,
+    PlainNode,
+    PlainCluster,
     ArchivedNode,
     ArchivedCluster,
 }
 
 impl World {
     /// All of them; those first that take least.
-    const ALL: [Self; 6] = [
+    const ALL: [Self; 10] = [
         Self::Forming,
         Self::Units,
         Self::Node,
         Self::ArchivedNode,
         Self::Cluster,
         Self::ArchivedCluster,
+        Self::ContendedNode,
+        Self::ContendedCluster,
+        Self::PlainNode,
+        Self::PlainCluster,
     ];
 
     const fn name(self) -> &'static str {
@@ -68,6 +76,10 @@ impl World {
             Self::Units => "units",
             Self::Node => "node",
             Self::Cluster => "cluster",
+            Self::ContendedNode => "contended-node",
+            Self::ContendedCluster => "contended-cluster",
+            Self::PlainNode => "plain-node",
+            Self::PlainCluster => "plain-cluster",
             Self::ArchivedNode => "archived-node",
             Self::ArchivedCluster => "archived-cluster",
         }
@@ -78,6 +90,10 @@ impl World {
             Self::Forming | Self::Units => None,
             Self::Node => Some(Plan::drawn(seed)),
             Self::Cluster => Some(Plan::cluster(seed)),
+            Self::ContendedNode => Some(Plan::contended(seed)),
+            Self::ContendedCluster => Some(Plan::contended_cluster(seed)),
+            Self::PlainNode => Some(Plan::plain(seed)),
+            Self::PlainCluster => Some(Plan::plain_cluster(seed)),
             Self::ArchivedNode => Some(Plan::archived(seed)),
             Self::ArchivedCluster => Some(Plan::archived_cluster(seed)),
         }

@@ -12,6 +12,7 @@ use crate::environment::About;
 use crate::history::{Get, History, NameOperation, Outcome, Register, Setting, Sight, Write};
 use crate::item::{Content, Shown, WriteKind};
 use crate::linear::Moment;
+use crate::lists::is_list;
 use crate::violation::Violation;
 
 /// Notes a request that will never be answered: the node is dead.
@@ -197,6 +198,7 @@ fn scanned(
     if limit > 0 && count > limit {
         return Err(strange(ask, "more items than it wanted"));
     }
+    items.retain(|item| !is_list(item));
     for key in keys(KeyNumber(0), keys_of_tables) {
         let item = take(&mut items, name, key);
         let found = item_of(history, ask, name, key, item.as_ref())?;

@@ -1,5 +1,6 @@
 //! **The archive has what was committed, or says that it does not.** Whenever it is read, a walk at an instant gives the items that the
 //! committed entries had left by then, and net changes lead from one instant to the other. An instant in a gap is refused.
+//! All writes of a transaction count at the timestamp of its commit, so an instant has all of them or none, in whichever tables they are.
 //!
 //! It keeps its promises: it has the instants that a window, a span or an available backup names. A backup has all that was acknowledged
 //! before it began. A restored table has the items of its source at the instant, and takes no put of the restore once it is ACTIVE. There
@@ -23,6 +24,7 @@ use stator_model::{
 pub use self::committed::ItemWrites;
 use self::committed::Writes;
 use self::reading::{END, Reading, same, same_or_later};
+use super::transactions::Log;
 use crate::history::{History, Outcome};
 use crate::item::WriteKind;
 use crate::linear::Moment;
@@ -148,7 +150,7 @@ impl Watch {
     ///
     /// # Errors
     /// The first violation.
-    pub fn hold(&mut self, history: &History, may_fail: bool) -> Verdict {
+    pub fn hold(&mut self, (history, log): (&History, &Log), may_fail: bool) -> Verdict {
         let violation = |seen| Violation::new(NAME, seen);
         self.readings.iter().try_for_each(|it| it.compare(&self.writes)).map_err(violation)?;
         for (began, backup) in
@@ -157,6 +159,8 @@ impl Watch {
             match &backup.state {
                 BackupState::Available(Until::At(until)) => {
                     let acknowledged = self.acknowledged(history, backup.table.id, began);
+                    let acknowledged =
+                        acknowledged.max(log.acknowledged(&history.lists, backup.table.id, began));
                     ensure(acknowledged <= *until, NAME, || {
                         format!("backup {} ends at {until}, and lacks {acknowledged}", backup.id)
                     })?;

@@ -11,6 +11,7 @@ use stator_catalog::ChangeLimits;
 use stator_model::TableStatus;
 use stator_replica::Published;
 
+use crate::plan::Plan;
 use crate::violation::{Verdict, Violation, ensure};
 
 const NAME: &str = "progress";
@@ -18,9 +19,11 @@ const NAME: &str = "progress";
 /// Far more than any run needs to come to rest.
 pub const STEPS: u64 = 20_000;
 
-/// Those of so many nodes together.
-pub fn steps(nodes: usize) -> u64 {
-    STEPS * u64::try_from(nodes).unwrap_or(u64::MAX)
+/// Those of all nodes of a run together. Each item of a transaction looks for its leader again and again, also through the seconds
+/// in which a node waits for a snapshot that was lost.
+pub fn steps(plan: &Plan) -> u64 {
+    let times = if plan.transactions.is_some() { 4 } else { 1 };
+    times * STEPS * u64::try_from(plan.nodes).unwrap_or(u64::MAX)
 }
 
 /// The core handed this out though nothing had happened.

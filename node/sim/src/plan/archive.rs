@@ -46,7 +46,8 @@ impl Plan {
     /// The run of this seed with one node whose tables are archived.
     pub fn archived(seed: u64) -> Self {
         let (plan, mut random) = (Self::drawn(seed), Random::new(seed ^ ARCHIVED).fork());
-        let (steps, splits) = (random.within(400, 1_600), plan.splits.map(|steps| steps * 2));
+        let (steps, splits) =
+            (random.within(400, 1_600).max(plan.steps), plan.splits.map(|steps| steps * 2));
         Self { steps, splits, ..plan }.with_archive(1, &mut random)
     }
 

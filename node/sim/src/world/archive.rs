@@ -224,8 +224,10 @@ impl World<'_> {
             watch.retain(&catalog, now, self.random.within(1, 40) * DAY_MILLIS)?;
             watch.has_caught_up(&catalog)?;
             watch.probe(INSTANTS / 2)?;
-            watch
-                .hold(&self.history, stores.plan.changes_kept.is_some() || self.plan.clock_jumps)?;
+            watch.hold(
+                (&self.history, &self.log),
+                stores.plan.changes_kept.is_some() || self.plan.clock_jumps,
+            )?;
             self.summary.archive = watch.figures;
         }
         Ok(())

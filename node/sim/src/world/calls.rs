@@ -5,6 +5,7 @@ use std::sync::Arc;
 use stator_protocol::{ApiError, ErrorCode};
 use stator_replica::Event;
 
+use super::short::Command;
 use super::{Client, Fallen, World};
 use crate::client::{self, Ask, Call};
 use crate::environment::{About, Traces};
@@ -14,7 +15,7 @@ use crate::task::Task;
 use crate::violation::Violation;
 
 impl World<'_> {
-    fn may_ask(&self, node: &Node) -> bool {
+    pub(super) fn may_ask(&self, node: &Node) -> bool {
         let process = node.process.as_ref().filter(|_| node.is_awake(self.time));
         process.is_some_and(Process::is_open)
     }
@@ -102,7 +103,7 @@ impl World<'_> {
     }
 
     /// A node that lets clients in.
-    fn draw_node(&mut self) -> Option<usize> {
+    pub(super) fn draw_node(&mut self) -> Option<usize> {
         let places = self.nodes.iter().enumerate();
         let open: Vec<usize> =
             places.filter(|(_, node)| self.may_ask(node)).map(|(at, _)| at).collect();
@@ -149,15 +150,33 @@ impl World<'_> {
         on: usize,
         task: &mut Task<T>,
     ) -> Result<(Option<T>, About), Fallen> {
+        self.step_slow_task((on, 0), task)
+    }
+
+    /// Likewise one that may be held up for so many milliseconds.
+    pub(super) fn step_slow_task<T>(
+        &mut self,
+        (on, naps): (usize, u64),
+        task: &mut Task<T>,
+    ) -> Result<(Option<T>, About), Fallen> {
         let no_process = || Violation::new("replies", "a task goes on without a process");
         let node = self.nodes.get_mut(on).ok_or_else(no_process)?;
         node.set_time(self.time);
         let process = node.process.as_mut().ok_or_else(no_process)?;
+        process.around.set_naps(if self.is_calm { 0 } else { naps });
         let done = task.step();
         let Traces { events, calls, about, outdated, failed, strange, statements } =
             process.around.take_traces();
         let mut feeds = Vec::new();
         for mut event in events {
+            if let Event::Write(request) = &event {
+                let (moment, partition) = (self.moment, request.partition);
+                self.trace.note(format_args!(
+                    "{moment} n{} {partition} gets {}",
+                    on + 1,
+                    Command(&request.command)
+                ));
+            }
             if let Event::Feed(request) = &event {
                 feeds.push(request.feed.clone());
             }
@@ -173,6 +192,8 @@ impl World<'_> {
         outdated.into_iter().for_each(|until| node.watch.forgets(until));
         feeds.into_iter().for_each(|feed| self.keep_feed(feed));
         calls.into_iter().for_each(|call| self.call(on, call));
+        self.summary.transactions.abandoned += about.abandoned;
+        self.follow_transactions(on);
         for statement in statements {
             self.trace.note(format_args!("{} n{} says: {statement}", self.moment, on + 1));
             let forgotten = self.forgotten();

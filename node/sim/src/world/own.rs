@@ -49,11 +49,13 @@ impl World<'_> {
         }
     }
 
-    /// Has a node look for items that have expired, and at its records, unless it does.
+    /// Has a node look for items that have expired, at its records and at its rows, unless it does.
     pub(super) fn keep_up(&mut self, at: usize) {
         let Some(node) = self.nodes.get_mut(at) else { return };
         let Some(process) = &node.process else { return };
-        for begin in [OwnTask::expiry, OwnTask::upkeep] {
+        let has_rows = process.picture.catalog.table(&TableId::TRANSACTIONS).is_some();
+        let rows = has_rows.then_some(OwnTask::rows as fn(_) -> _);
+        for begin in [OwnTask::expiry, OwnTask::upkeep].into_iter().chain(rows) {
             let task = begin(Arc::clone(&process.around));
             if node.own.iter().all(|own| own.purpose != task.purpose) {
                 node.own.push(task);
@@ -67,7 +69,8 @@ impl World<'_> {
             return Ok(());
         };
         let mut own = node.own.remove(nth);
-        let (done, about) = self.step_task(at, &mut own.task)?;
+        self.trace.note(format_args!("{} n{} {:?}", self.moment, at + 1, own.purpose));
+        let (done, about) = self.step_slow_task((at, own.naps), &mut own.task)?;
         self.summary.expired += about.expired;
         match (done, self.nodes.get_mut(at)) {
             (Some(has_more), _) => self.has_more |= has_more,

@@ -9,7 +9,7 @@ use crate::content::{KeyNumber, WriteNumber};
 use crate::history::Setting;
 use crate::invariants::{
     agreement, change_log, expiry, garbage, global_indexes, local_indexes, log_size, progress,
-    replicas, statistics,
+    replicas, statistics, transactions,
 };
 use crate::item::WriteKind;
 use crate::plan::{Loss, Weather};
@@ -35,7 +35,12 @@ impl World<'_> {
             }
         }
         self.settle()?;
+        if !self.has_peers() {
+            // Each life of a node that is alone begins with its doom.
+            self.crash(0, Loss::Process);
+        }
         (self.is_calm, self.weather) = (false, self.plan.weather);
+        self.tuning.set_calm(false);
         self.archived.iter().for_each(|it| it.stores.set_calm(false));
         self.trace.note(format_args!("{} --- anything may go wrong from here on", self.moment));
         Ok(())
@@ -49,6 +54,7 @@ impl World<'_> {
         self.settle()?;
         self.feed_late();
         self.ask_of_archive();
+        self.tuning.forget_rows();
         self.expire_everything()?;
         self.at_rest = true;
         let catalogs = self.sites().into_iter().map(|(_, picture, _)| &picture.catalog);
@@ -56,6 +62,7 @@ impl World<'_> {
         let lasting = tables.filter(|table| table.time_to_live.is_none()).map(|table| table.id);
         self.history.lasting = lasting.collect();
         self.read_everything()?;
+        self.read_lists()?;
         self.settle()?;
         self.check_at_rest()?;
         self.at_rest = false;
@@ -68,6 +75,7 @@ impl World<'_> {
         (self.is_calm, self.weather) = (true, Weather::CALM);
         self.weights = Weights::even();
         self.network.heal();
+        self.tuning.set_calm(true);
         self.archived.iter().for_each(|it| it.stores.set_calm(true));
         for at in 0..self.nodes.len() {
             // Nothing but another process helps one whose store has failed.
@@ -85,8 +93,8 @@ impl World<'_> {
     }
 
     /// Lets everything come to rest, without faults and without new requests.
-    fn settle(&mut self) -> Verdict {
-        let steps = progress::steps(self.nodes.len());
+    pub(super) fn settle(&mut self) -> Verdict {
+        let steps = progress::steps(self.plan);
         for _ in 0..steps {
             for at in 0..self.nodes.len() {
                 if self.let_in(at) {
@@ -112,7 +120,8 @@ impl World<'_> {
         let waiting = self.clients.iter().filter_map(|client| client.call.as_ref());
         let waiting: Vec<_> = waiting.map(|(on, call)| (call.called, on + 1, call.ask)).collect();
         let standing: Vec<_> = self.nodes.iter().map(|node| self.standing(node)).collect();
-        let seen = format!("requests wait: {waiting:?}; {owed:?}; nodes: {standing:#?}");
+        let lists: Vec<_> = self.list_requests.iter().map(|it| (it.on + 1, &it.ask)).collect();
+        let seen = format!("requests wait: {waiting:?} {lists:?}; {owed:?}; nodes: {standing:#?}");
         Err(progress::stuck(&seen))
     }
 
@@ -133,7 +142,7 @@ impl World<'_> {
         shown.chain([settled]).collect()
     }
 
-    fn sites(&self) -> Vec<agreement::Site<'_>> {
+    pub(super) fn sites(&self) -> Vec<agreement::Site<'_>> {
         let running = self.nodes.iter().filter_map(|node| Some((node, node.process.as_ref()?)));
         running
             .map(|(node, process)| {
@@ -153,6 +162,7 @@ impl World<'_> {
                     })
             })
             && (!self.has_peers() || agreement::is_reached(&self.sites()))
+            && self.are_transactions_over()
             && self.is_all_fed()
             && self.is_all_uploaded()
     }
@@ -168,6 +178,7 @@ impl World<'_> {
         };
         self.nodes.iter().any(is_node_enabled)
             || (0..self.clients.len()).any(|at| self.client_may_go_on(at))
+            || self.list_turns().next().is_some()
             || self.network.due(self.time, |to| self.takes_messages(to)) > 0
     }
 
@@ -224,7 +235,7 @@ impl World<'_> {
         Err(progress::stuck("what has had its time does not go"))
     }
 
-    fn draw_member(&mut self) -> usize {
+    pub(super) fn draw_member(&mut self) -> usize {
         let members = self.nodes.iter().filter(|node| node.is_member()).count();
         // Nodes join in their order.
         self.random.place(members)
@@ -251,7 +262,7 @@ impl World<'_> {
     fn ask_at_rest(&mut self, ask: Ask, on: usize) -> Verdict {
         self.summary.checked += 1;
         let mut call = Some(self.begin(ask, on)?);
-        for _ in 0..progress::steps(self.nodes.len()) {
+        for _ in 0..progress::steps(self.plan) {
             self.moment += 1;
             let Some(going) = call.take() else {
                 return match self.last_error {
@@ -268,7 +279,9 @@ impl World<'_> {
                 continue;
             }
             call = Some(going);
-            if !self.has_peers() && !matches!(ask, Ask::Write(_)) {
+            if !self.has_peers()
+                && !matches!(ask, Ask::Write(_) | Ask::Create { .. } | Ask::Update { .. })
+            {
                 return Err(progress::stuck(&format!("{ask:?} waits on a node at rest")));
             }
             // A write is to be logged, leadership to be proven, or another node is asked.
@@ -295,6 +308,7 @@ impl World<'_> {
             log_size::hold(kept, files, self.plan.segment_bytes, node.watch.largest())?;
         }
         self.summary.entries += global_indexes::hold(&self.sites())?;
+        transactions::nothing_is_left(&self.sites())?;
         self.epochs.hold()?;
         replicas::hold(&self.sites())?;
         agreement::hold(&self.sites())

@@ -1,9 +1,31 @@
-//! Messages between nodes as a line of the trace.
+//! Messages between nodes, and commands, as a line of the trace.
 
 use std::fmt;
 
+use stator_operation::ItemCommand;
 use stator_replica::PeerMessage;
 use stator_replica::message::{Append, AppendAnswer, Body, Vote, VoteAnswer};
+
+/// A command in short.
+pub(super) struct Command<'a>(pub(super) &'a ItemCommand);
+
+impl fmt::Display for Command<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            ItemCommand::Prepare(it) => write!(f, "a prepare of {:?}", it.attempt)?,
+            ItemCommand::Finish(it) => {
+                write!(f, "a finish of {:?}, {:?}", it.attempt, it.commit.map(|it| it.at))?
+            }
+            ItemCommand::Row(_) => write!(f, "a change of a row")?,
+            ItemCommand::Expire(_) => write!(f, "an expiry")?,
+            ItemCommand::Put(_)
+            | ItemCommand::Update(_)
+            | ItemCommand::Delete(_)
+            | ItemCommand::Check(_) => write!(f, "a write")?,
+        }
+        write!(f, " under {:?}", self.0.version())
+    }
+}
 
 /// A message in short: groups as `g1`, terms as `t2`, indexes as `i3`.
 pub(super) struct Short<'a>(pub(super) &'a PeerMessage);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::invariants::archive::Figures;
+use crate::invariants::{archive, transactions};
 
 /// What a run came to.
 #[derive(Clone, Debug, Default)]
@@ -54,5 +54,7 @@ pub struct Summary {
     /// Entries of global indexes that were compared with their items.
     pub entries: u64,
     /// What was checked of the archive.
-    pub archive: Figures,
+    pub archive: archive::Figures,
+    /// What was checked of transactions.
+    pub transactions: transactions::Figures,
 }

@@ -38,7 +38,7 @@ impl World<'_> {
         if self.random.chance(1, 200) {
             self.grow();
         }
-        if self.random.chance(1, 200) {
+        if self.random.chance(1, if self.plan.is_mostly_transactions() { 1_000 } else { 200 }) {
             self.move_replica();
         }
         if let Some(patience) = self.plan.repair_after

@@ -17,6 +17,10 @@ pub(super) enum Turn {
     Actor(usize, Actor),
     /// A client.
     Client(usize),
+    /// A client of lists.
+    ListClient(usize),
+    /// A request of such a client: the so-and-so-manieth.
+    ListRequest(usize),
     /// Work that a node does for another: the so-and-so-manieth.
     Job(usize, usize),
     /// What a node does by itself: likewise.
@@ -56,6 +60,7 @@ impl World<'_> {
         }
         let clients = (0..self.clients.len()).filter(|at| self.client_may_go_on(*at));
         turns.extend(clients.map(|at| (Turn::Client(at), weights.clients)));
+        turns.extend(self.list_turns().map(|turn| (turn, weights.clients + weights.messages)));
         let messages = self.network.due(self.time, |to| self.takes_messages(to));
         if messages > 0 {
             turns.push((Turn::Message(messages), weights.messages));
@@ -82,6 +87,8 @@ impl World<'_> {
         match turn {
             Turn::Actor(at, actor) => self.run_actor(at, actor),
             Turn::Client(at) => self.run_client(at, may_ask),
+            Turn::ListClient(at) => Ok(self.run_list_client(at)?),
+            Turn::ListRequest(nth) => self.run_list_request(nth),
             Turn::Job(at, nth) => self.run_job(at, nth),
             Turn::Own(at, nth) => self.run_own(at, nth),
             Turn::Message(messages) => {
@@ -146,6 +153,7 @@ impl World<'_> {
             self.staleness.look(node.id, &process.picture, (self.time, now.running))?;
         }
         if has_changed {
+            self.log.look(&process.picture.catalog);
             change_log::children_record(&process.picture, &node.engine)?;
         }
         if let Some(archived) = &mut self.archived {
@@ -157,6 +165,7 @@ impl World<'_> {
         let post = std::mem::take(&mut process.post);
         let streams = std::mem::take(&mut process.streams);
         self.agreement.committed(node.id, &node.watch.take_committed())?;
+        let effects = node.watch.take_effects();
         let members = node.watch.take_members();
         let has_destroyed = members.has_destroyed();
         self.members.received(node.id, members)?;
@@ -170,6 +179,10 @@ impl World<'_> {
         if actor == Actor::Upkeep && !self.is_calm {
             self.keep_up(at);
         }
+        if actor == Actor::Upkeep {
+            self.end_abandoned(at);
+        }
+        self.note_effects(at, effects)?;
         if has_destroyed && !self.is_calm && self.random.chance(1, 4) {
             // Those that stay lose power, and with it whatever they do not know for certain.
             let stay = (0..self.nodes.len()).filter(|other| *other != at);
@@ -208,6 +221,8 @@ impl World<'_> {
                 Some(_) | None => {}
             }
         }
+        let asks = self.list_clients.iter().map(|it| it.asks_at).filter(|at| *at > self.time);
+        next = asks.filter(|_| !self.is_calm).fold(next, u64::min);
         next = next.min(
             self.network
                 .wakes_at(|to| self.nodes.get(to).map_or(u64::MAX, |node| node.stopped_until)),

@@ -6,7 +6,7 @@ use stator_sim::invariants::archive::Figures;
 use stator_sim::{Plan, replay};
 
 use crate::number;
-use crate::seeds::run_all;
+use crate::seeds::{run_all, transactions_were_tried};
 
 #[test]
 fn archives_of_a_node_find_nothing() {
@@ -33,6 +33,7 @@ fn campaign(of: &str, seeds: u64, plan: fn(u64) -> Plan) {
          deleted_objects={deleted} splits={} violations=0",
         total.splits
     );
+    transactions_were_tried(&format!("{of} with archives"), seeds, &total);
     // The seeds together must have done everything.
     assert!(instants > seeds * 10 && net_changes > seeds && refused > seeds, "{total:#?}");
     assert!(promises > seeds && backups > seeds / 2 && deleted > seeds, "{total:#?}");

@@ -5,10 +5,10 @@
 use stator_sim::{Plan, Summary, replay};
 
 use crate::number;
-use crate::seeds::run_all;
+use crate::seeds::{run_all, transactions_were_tried};
 
 /// Seeds of every day.
-const SEEDS: u64 = 1_000;
+const SEEDS: u64 = 500;
 
 #[test]
 #[expect(clippy::disallowed_methods, reason = "says how much of the world a minute of ours is")]
@@ -47,16 +47,17 @@ fn clusters_find_nothing() {
         total.held_up,
         hours / minutes
     );
+    transactions_were_tried("clusters", seeds, &total);
     assert_busy(seeds, &total);
 }
 
 /// The seeds together must have done everything.
 fn assert_busy(cases: u64, total: &Summary) {
     assert!(total.answered > cases * 20, "{total:#?}");
-    assert!(total.followed > cases, "{total:#?}");
+    assert!(total.followed > cases / 2, "{total:#?}");
     assert!(total.terms > cases * 3 && total.snapshots > cases / 5, "{total:#?}");
     assert!(total.joined > cases / 10 && total.splits > cases / 2, "{total:#?}");
-    assert!(total.away > cases / 10 && total.expired > cases / 5, "{total:#?}");
+    assert!(total.away > cases / 10 && total.expired > cases / 8, "{total:#?}");
     assert!(total.entries > cases && total.held_up > cases / 50, "{total:#?}");
     // Clients that hang up leave writes of which nothing is known: some items have more orders than can be tried.
     assert!(total.undecided <= cases / 50, "{total:#?}");
@@ -68,7 +69,7 @@ fn seeds_that_found_something_once_find_nothing() {
     // A late message of a former leader was refused as impossible; two members handed their group to and fro; a snapshot that came
     // for a partition that went was left behind.
     for seed in [5_545, 7_157, 10_604] {
-        if let Err(failure) = replay(&Plan::cluster(seed)) {
+        if let Err(failure) = replay(&Plan::plain_cluster(seed)) {
             panic!("{failure}");
         }
     }

@@ -2,6 +2,7 @@
 
 mod archives;
 mod clusters;
+mod contended;
 mod crash_points;
 mod forming;
 mod seeds;

@@ -24,7 +24,7 @@ fn the_log_stays_short_over_many_short_lives() {
             // them would not end; this is about the log.
             updates: 0,
             conditions: 0,
-            ..Plan::drawn(2_000_000 + seed)
+            ..Plan::plain(2_000_000 + seed)
         };
         let summary = run(&plan).unwrap_or_else(|failure| panic!("{failure}"));
         assert!(summary.answered > 100, "{summary:#?}");

@@ -2,18 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use bytes::Bytes;
 use stator_catalog::Catalog;
-use stator_model::{ItemView, KeyRange, Location, LogIndex, PartitionId, TableId, Timestamp};
+use stator_model::{
+    Commit, ItemView, KeyRange, Location, LogIndex, PartitionId, TableId, Timestamp,
+};
 use stator_replica::ApplyTask;
-use stator_store::StoredItem;
 use stator_store::keys::Key;
+use stator_store::{ChangeRecord, StoredItem};
 
 /// A write of an item.
 #[derive(Clone, Debug)]
 pub(super) struct Version {
     /// Where the item lies.
     pub(super) location: Location,
-    /// When it was written.
+    /// When it counts.
     pub(super) at: Timestamp,
     /// What it left.
     pub(super) item: Option<StoredItem>,
@@ -43,7 +46,9 @@ impl ItemWrites {
                     // A delete has its timestamp in its record alone. Without one, no instant inside of the entry is archived.
                     let at = match (&item, keys.peek()) {
                         (Some(item), _) => item.header().timestamp,
-                        (None, Some((Ok(Key::ChangeRecord(_, at)), _))) => *at,
+                        (None, Some((Ok(Key::ChangeRecord(_, at)), record))) => {
+                            commit_of(record.value.clone()).map_or(*at, |commit| commit.at)
+                        }
                         (None, _) => writes.highest(),
                     };
                     versions.push(Version { location, at, item });
@@ -54,6 +59,11 @@ impl ItemWrites {
         }
         all
     }
+}
+
+/// The transaction that a record is of. Its write counts at the timestamp of that commit.
+fn commit_of(record: Option<Bytes>) -> Option<Commit> {
+    ChangeRecord::decode(&record?.into()).ok()?.transactions.commit
 }
 
 /// All writes of all tables, in the order in which they were committed.

@@ -1,0 +1,83 @@
+//! How the nodes of a run are set. That changes as the run comes to rest.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use stator_coordinator::Settings;
+use stator_coordinator::archive::ArchiveSettings;
+use stator_coordinator::transactions::TransactionSettings;
+use stator_replica::STALENESS;
+
+use crate::plan::Plan;
+
+/// Longer than any run, however its clocks jump.
+const FOR_EVER: Duration = Duration::from_secs(10_000 * 60 * 60);
+
+/// Little at one time, so that much takes several goes.
+const SETTINGS: Settings = Settings {
+    shortest_export: stator_operation::transfer::SHORTEST_PERIOD,
+    staleness: STALENESS,
+    fed_at_once: 3,
+    position_noted_every: Duration::from_millis(200),
+    expired_at_once: 3,
+    changes_kept: Duration::from_millis(2_500),
+    keeps_streams: false,
+    looked_at_once: 3,
+    // As long as there is anything to do, there may be more.
+    many_records: 1,
+    archive: ArchiveSettings::SERVER,
+    transactions: TransactionSettings::SERVER,
+};
+
+/// See the module. All nodes share it with the world.
+pub struct Tuning {
+    troubled: Settings,
+    /// Archived partitions without writes are left alone: a cluster that closes them does not come to rest.
+    calm: Settings,
+    /// All rows of transactions have had their time.
+    last: Settings,
+    is_calm: AtomicBool,
+    is_last: AtomicBool,
+}
+
+impl Tuning {
+    /// That of this plan, at its beginning.
+    pub fn new(plan: &Plan) -> Self {
+        let transactions = plan.transactions.map_or(SETTINGS.transactions, |it| it.settings);
+        let mut troubled = Settings { transactions, ..SETTINGS };
+        let mut calm = troubled;
+        if let Some(plan) = plan.archive {
+            troubled.changes_kept = plan.changes_kept.unwrap_or(FOR_EVER);
+            troubled.archive = ArchiveSettings {
+                sizes: plan.sizes,
+                idle_closed_every: plan.idle_closed_every,
+                housekeeping_every: Duration::from_secs(10),
+            };
+            calm = troubled;
+            calm.archive.idle_closed_every = FOR_EVER;
+        }
+        let mut last = calm;
+        last.transactions.kept = Duration::ZERO;
+        let (is_calm, is_last) = Default::default();
+        Self { troubled, calm, last, is_calm, is_last }
+    }
+
+    /// Whether nothing goes wrong from now on.
+    pub fn set_calm(&self, is_calm: bool) {
+        self.is_calm.store(is_calm, Ordering::Relaxed);
+    }
+
+    /// No transaction writes any more, and nothing of one is on its way: rows need not be kept.
+    pub fn forget_rows(&self) {
+        self.is_last.store(true, Ordering::Relaxed);
+    }
+
+    /// How nodes are set now.
+    pub fn settings(&self) -> &Settings {
+        match (self.is_last.load(Ordering::Relaxed), self.is_calm.load(Ordering::Relaxed)) {
+            (true, _) => &self.last,
+            (false, true) => &self.calm,
+            (false, false) => &self.troubled,
+        }
+    }
+}
