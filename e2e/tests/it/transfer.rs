@@ -21,7 +21,7 @@ use aws_sdk_dynamodb::types::{
     ImportTableDescription, InputFormat, KeyType, PointInTimeRecoverySpecification, S3BucketSource,
     TableCreationParameters,
 };
-use stator_e2e::client::{KeyAttribute, client, make_table, until_active};
+use stator_e2e::client::{KeyAttribute, client, make_table};
 use stator_e2e::site::{Node, Site};
 use stator_e2e::wait::eventually;
 
