@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use stator_catalog::Catalog;
 use stator_operation::transaction::Try;
 use stator_operation::{
     ItemCommand, ItemRequest, ItemWork, Operation, Reply, Request, StreamRequest, Written,
@@ -57,18 +58,29 @@ pub async fn check(
     request: ItemRequest,
     sent: Sent<'_>,
 ) -> Result<ItemWork, ApiError> {
-    let mut checked = match here.view(|picture| request.validate(&picture.catalog, here.service()))
-    {
+    match here.view(|picture| validate(here, request, &picture.catalog, sent)) {
         Err(error) if may_be_behind(here, &error) => Box::pin(check_again(here, sent, error)).await,
         Ok(ItemWork::Statements(work)) if work.pending.lacks_table() && !here.is_alone() => {
             Box::pin(check_again(here, sent, ApiError::table_not_found())).await
         }
         checked => checked,
-    };
-    if let Some(transaction) = checked.as_mut().ok().and_then(ItemWork::transact_write) {
+    }
+}
+
+fn validate(
+    here: &impl Environment,
+    request: ItemRequest,
+    catalog: &Catalog,
+    sent: Sent<'_>,
+) -> Result<ItemWork, ApiError> {
+    if sent.tried.is_none() {
+        return request.validate(catalog, here.service());
+    }
+    let mut work = request.validate(catalog, here.service())?;
+    if let Some(transaction) = work.transact_write() {
         transaction.tried = sent.tried;
     }
-    checked
+    Ok(work)
 }
 
 /// Does what a request asks for that was checked.
@@ -144,7 +156,7 @@ async fn check_again(
     }
     match Request::parse(sent.operation, sent.body)? {
         Request::Items(request) => {
-            here.view(|picture| request.validate(&picture.catalog, here.service()))
+            here.view(|picture| validate(here, request, &picture.catalog, sent))
         }
         Request::CreateTable(_)
         | Request::DescribeTable(_)

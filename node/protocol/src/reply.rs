@@ -7,22 +7,18 @@ const ID_CHARS: usize = 52;
 
 /// `x-amzn-RequestId`: 52 characters, made of 256 random bits.
 pub fn request_id(random: &[u8; 32]) -> String {
-    let mut id = Vec::with_capacity(ID_CHARS);
-    let (mut pending, mut bits) = (0_u32, 0_u32);
-    for &byte in random {
-        pending = (pending << 8) | u32::from(byte);
-        bits += 8;
-        while bits >= 5 {
-            bits -= 5;
-            id.push(digit(pending >> bits));
+    let mut id = [0; ID_CHARS];
+    // Five bytes are eight digits. The last two bytes are three digits and one bit.
+    for (digits, bytes) in id.chunks_mut(8).zip(random.chunks(5)) {
+        let bits = bytes.iter().rev().fold(0, |bits, &byte| (bits << 8) | u64::from(byte));
+        for (at, place) in digits.iter_mut().enumerate() {
+            *place = digit(bits >> (5 * at));
         }
     }
-    // 256 bits are 51 digits and one bit.
-    id.push(digit(pending << (5 - bits)));
-    String::from_utf8(id).expect("the alphabet is ASCII")
+    String::from_utf8(id.into()).expect("the alphabet is ASCII")
 }
 
-fn digit(bits: u32) -> u8 {
+fn digit(bits: u64) -> u8 {
     let at = (bits & 31) as usize;
     ALPHABET.get(at).copied().unwrap_or(b'0')
 }

@@ -6,7 +6,9 @@ use std::time::Instant;
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::body::Incoming;
-use hyper::header::{AUTHORIZATION, AsHeaderName, CONTENT_TYPE, DATE, HOST, HeaderMap, ORIGIN};
+use hyper::header::{
+    AUTHORIZATION, AsHeaderName, CONTENT_TYPE, DATE, HOST, HeaderMap, HeaderName, ORIGIN,
+};
 use hyper::http::request::Parts;
 use hyper::{Method, Request, Response, StatusCode};
 use stator_admin::api::Refused;
@@ -32,6 +34,9 @@ const REPLY_BYTES: usize = 1024;
 const RESET: &str = "/v1/items";
 /// What metrics call the operation of a request that names none.
 const NO_OPERATION: &str = "other";
+/// As texts, these names would be checked for each request.
+const TARGET: HeaderName = HeaderName::from_static("x-amz-target");
+const AMZ_DATE: HeaderName = HeaderName::from_static("x-amz-date");
 
 impl<S: Service> Edge<S> {
     /// Reads a request to its end and answers it.
@@ -143,7 +148,7 @@ impl<S: Service> Edge<S> {
     async fn post(self: &Arc<Self>, request: Received<'_>, record: &mut Record<'_>) -> Reply {
         let declared = single(&request.head.headers, CONTENT_TYPE);
         let of_scaling =
-            || ContentType::of_scaling(declared, single(&request.head.headers, "x-amz-target"));
+            || ContentType::of_scaling(declared, single(&request.head.headers, TARGET));
         let content_type = ContentType::negotiate(declared, !request.body.is_empty());
         let Some(content_type) = content_type.or_else(of_scaling) else { return not_found() };
         match self.run(request, record).await {
@@ -240,7 +245,12 @@ struct Received<'a> {
 
 /// Whose request it is, as far as it says so.
 fn client(headers: &HeaderMap) -> Client {
-    let key = |text: &str| Some(Client::from(text.split_once("Credential=")?.1.split('/').next()?));
+    // To search for one character costs a fraction of a search for a word.
+    let key = |text: &str| {
+        let mut sides = text.match_indices('=').map(|(at, _)| text.split_at(at));
+        let (_, value) = sides.find(|(before, _)| before.ends_with("Credential"))?;
+        Some(Client::from(value.strip_prefix('=')?.split('/').next()?))
+    };
     single(headers, AUTHORIZATION).and_then(key).unwrap_or_default()
 }
 
@@ -251,7 +261,7 @@ fn tried(headers: &HeaderMap) -> Option<Try> {
 
 /// The operation that a request names.
 fn operation(headers: &HeaderMap) -> Result<Operation, ApiError> {
-    let target = Target::parse(single(headers, "x-amz-target"))?;
+    let target = Target::parse(single(headers, TARGET))?;
     Operation::from_target(target)
 }
 
@@ -263,7 +273,7 @@ fn credentials(head: &Parts) -> Credentials<'_> {
     Credentials {
         authorization: single(&head.headers, AUTHORIZATION),
         query: head.uri.query(),
-        has_date: head.headers.contains_key("x-amz-date") || head.headers.contains_key(DATE),
+        has_date: head.headers.contains_key(AMZ_DATE) || head.headers.contains_key(DATE),
     }
 }
 
