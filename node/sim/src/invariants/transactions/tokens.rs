@@ -33,7 +33,10 @@ pub(super) fn hold(
         let last = change.tries.last();
         let last = last.filter(|it| matches!(it.operation, Fate::Cancelled | Fate::Mismatch));
         if let Some((refused, first)) = last.and_then(|it| it.returned).zip(moments.first()) {
-            let has_ended = may_have_ended(change.called(), refused.max(*first));
+            // A mismatch lasts as long as the token of the other transaction, which is older.
+            let other = change.token().and_then(|token| lists.changes.get(&token));
+            let owner = other.filter(|_| count(change, Fate::Mismatch) > 0).unwrap_or(change);
+            let has_ended = may_have_ended(owner.called(), refused.max(*first));
             ensure(has_ended, NAME, || wrong("was cancelled, and is done"))?;
         }
         if let Some(token) = change.token() {
