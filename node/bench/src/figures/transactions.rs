@@ -1,6 +1,7 @@
 //! What transactions cost beside the plain requests that do the same to each item.
 
 use std::io::Write as _;
+use std::net::SocketAddr;
 
 use super::work::NewItems;
 use crate::bench::{Bench, say};
@@ -10,7 +11,6 @@ use crate::figure::{Basis, Figure, Goal, Row};
 use crate::http::{Connection, Response};
 use crate::item;
 use crate::load::{Fleet, Until, Work};
-use crate::process::Server;
 use crate::side::Side;
 use crate::stock::fill;
 
@@ -73,9 +73,8 @@ impl Work for Pairs {
     }
 }
 
-/// Bytes that a node has written to its Raft log.
-fn logged(node: &Server) -> Result<f64> {
-    let address = node.admin_address()?;
+/// Bytes that the node with this admin port has written to its Raft log.
+fn logged(address: SocketAddr) -> Result<f64> {
     let mut connection = Connection::open(address)?;
     let reply =
         connection.call(format!("GET /metrics HTTP/1.1\r\nhost: {address}\r\n\r\n").as_bytes())?;
@@ -88,6 +87,7 @@ fn logged(node: &Server) -> Result<f64> {
 
 fn write(bench: &Bench) -> Result<Vec<Row>> {
     let node = bench.node(&bench.fresh("transact-write"))?;
+    let admin = node.admin_address()?;
     let mut session = Session::open(node.address())?;
     [TABLE, OTHER].into_iter().try_for_each(|table| session.create_table(table))?;
     let count = bench.scale.choose(2_000, 8_000, 20_000);
@@ -100,9 +100,9 @@ fn write(bench: &Bench) -> Result<Vec<Row>> {
     let (mut cpu, mut bytes, mut latency) = (Vec::new(), Vec::new(), Vec::new());
     let mut note = String::new();
     for pair in 1..=bench.scale.pairs() {
-        let (before, put) = (logged(&node)?, plain.turn(singles)?.micros);
-        let (between, turn) = (logged(&node)?, ours.turn(pairs)?);
-        bytes.push((logged(&node)? - between) / (between - before));
+        let (before, put) = (logged(admin)?, plain.turn(singles)?.micros);
+        let (between, turn) = (logged(admin)?, ours.turn(pairs)?);
+        bytes.push((logged(admin)? - between) / (between - before));
         cpu.push(turn.micros / (2.0 * put));
         let puts = two.closed(Until::Requests(count / 10), &NewItems)?.micros(0.5);
         let p50 = one.closed(Until::Requests(count / 20), &Pairs)?.micros(0.5);
