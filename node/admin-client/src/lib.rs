@@ -10,9 +10,10 @@ use hyper::{Method, StatusCode};
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use stator_admin::api::{
-    AccessKeys, Backup, Backups, CheckArchive, Checked, Command, DeclareStore, DeclareTable, Id,
-    Membership, NewAccessKey, NewBackup, Nodes, Partition, Partitions, Refused, ReleaseTable,
-    Reset, ScaleUnits, Status, Store, Stores, Tables,
+    AccessKeys, Backup, Backups, CheckArchive, Checked, Command, DeclareRemote, DeclareReplicas,
+    DeclareStore, DeclareTable, Id, Membership, NewAccessKey, NewBackup, Nodes, Partition,
+    Partitions, Refused, Regions, ReleaseTable, Replicas, Reset, ScaleUnits, Status, Store, Stores,
+    Tables,
 };
 use stator_model::PartitionId;
 
@@ -181,6 +182,31 @@ impl Client {
     /// Deletes a backup.
     pub async fn delete_backup(&self, id: &str) -> Result<(), Error> {
         self.order(Method::DELETE, &format!("/v1/backups/{id}"), None::<&()>).await
+    }
+
+    /// This region, and whether the remote clusters answer.
+    pub async fn regions(&self) -> Result<Regions, Error> {
+        self.get("/v1/regions").await
+    }
+
+    /// Has the cluster trust that of another region.
+    pub async fn declare_remote(&self, region: &str, remote: &DeclareRemote) -> Result<(), Error> {
+        self.order(Method::PUT, &format!("/v1/regions/{region}"), Some(remote)).await
+    }
+
+    /// Has the cluster trust that of a region no longer.
+    pub async fn delete_remote(&self, region: &str) -> Result<(), Error> {
+        self.order(Method::DELETE, &format!("/v1/regions/{region}"), None::<&()>).await
+    }
+
+    /// The members of a table, and how far behind they are.
+    pub async fn replicas(&self, table: &str) -> Result<Replicas, Error> {
+        self.get(&format!("/v1/tables/{table}/replicas")).await
+    }
+
+    /// Has regions join a table, and leave it.
+    pub async fn declare_replicas(&self, table: &str, all: &DeclareReplicas) -> Result<(), Error> {
+        self.order(Method::PUT, &format!("/v1/tables/{table}/replicas"), Some(all)).await
     }
 
     /// The access keys that clients may use.

@@ -20,6 +20,11 @@
 //! | `GET /v1/backups`, `?after=ID`, `/v1/backups/ID` | [`Backups`], a page of them, or a [`Backup`] |
 //! | `POST /v1/backups` with a [`NewBackup`] | the [`Backup`], once it is begun |
 //! | `DELETE /v1/backups/ID` | `{}`, once it is decided; also if there is no such backup |
+//! | `GET /v1/regions` | [`Regions`], each remote cluster just probed |
+//! | `PUT /v1/regions/NAME` with a [`DeclareRemote`] | `{}`, once it is decided |
+//! | `DELETE /v1/regions/NAME` | `{}`, once it is decided; also if there is no such cluster |
+//! | `GET /v1/tables/NAME/replicas` | [`Replicas`] |
+//! | `PUT /v1/tables/NAME/replicas` with a [`DeclareReplicas`] | `{}`, once it is decided which join and leave |
 //! | `GET /v1/access-keys` | [`AccessKeys`], without their secrets |
 //! | `PUT /v1/access-keys/ID` with a [`NewAccessKey`] | `{}`, once it is decided |
 //! | `DELETE /v1/access-keys/ID` | `{}`, once it is decided; also if there is no such key |
@@ -45,6 +50,7 @@ mod command;
 mod id;
 mod object_store;
 mod refused;
+mod region;
 mod scaling;
 mod table;
 mod throughput;
@@ -61,6 +67,9 @@ pub use object_store::{
     DeclareStore, RECOVER_NOTHING, Store, StoreSettings, Stores, UploadLimits, is_credential_of,
 };
 pub use refused::{Failure, Reason, Refused};
+pub use region::{
+    DeclareRemote, DeclareReplicas, REGIONS_LEVEL, Regions, Remote, Replica, Replicas,
+};
 pub use scaling::{Policy, ScaleUnits, Scaled, Target, Units};
 pub use table::{DeclareTable, Fate, Index, Owner, ReleaseTable, Table, TableStatus, Tables};
 pub use throughput::Throughput;

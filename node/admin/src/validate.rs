@@ -52,6 +52,11 @@ impl Violations {
         }
     }
 
+    pub(crate) fn or<T>(self, valid: T) -> Result<T, Vec<Violation>> {
+        let all = self.into_list();
+        if all.is_empty() { Ok(valid) } else { Err(all) }
+    }
+
     pub(crate) fn into_list(self) -> Vec<Violation> {
         self.0
     }

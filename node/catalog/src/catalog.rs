@@ -8,7 +8,7 @@ use rpds::RedBlackTreeMapSync as SharedMap;
 use stator_model::transfer::{Job, JobId};
 use stator_model::{
     Backup, BackupId, ClusterId, DescriptionVersion, Location, NodeId, ObjectStore, PartitionId,
-    ReplicaId, TableDescription, TableId, TableStatus, ThroughputMode,
+    RemoteCluster, ReplicaId, TableDescription, TableId, TableStatus, ThroughputMode,
 };
 
 use crate::decide::is_settled;
@@ -47,6 +47,10 @@ pub struct Catalog {
     jobs: SharedMap<JobId, Arc<Job>>,
     /// Those of them that have not ended.
     jobs_under_way: SharedMap<JobId, Arc<Job>>,
+    /// By the names of their regions.
+    remote_clusters: SharedMap<String, Arc<RemoteCluster>>,
+    /// The tables that have, or had, members in other regions.
+    replicated: SharedMap<TableId, Arc<TableDescription>>,
 }
 
 impl Catalog {
@@ -78,6 +82,8 @@ impl Catalog {
                 | Change::RemoveBackup(_)
                 | Change::PutJob(_)
                 | Change::RemoveJob(_)
+                | Change::PutRemoteCluster(_)
+                | Change::RemoveRemoteCluster(_)
                 | Change::PutAccessKey(_)
                 | Change::RemoveAccessKey(_) => catalog.apply(&change),
             }
@@ -110,6 +116,10 @@ impl Catalog {
             Change::RemoveBackup(id) => self.remove_backup(*id),
             Change::PutJob(job) => self.put_job(job),
             Change::RemoveJob(id) => self.remove_job(*id),
+            Change::PutRemoteCluster(remote) => {
+                self.remote_clusters.insert_mut(remote.region.clone(), Arc::clone(remote));
+            }
+            Change::RemoveRemoteCluster(region) => _ = self.remote_clusters.remove_mut(region),
         }
     }
 
@@ -260,6 +270,26 @@ impl Catalog {
         self.jobs_under_way.values()
     }
 
+    /// The cluster of this region.
+    pub fn remote_cluster(&self, region: &str) -> Option<&Arc<RemoteCluster>> {
+        self.remote_clusters.get(region)
+    }
+
+    /// All remote clusters, in order of their regions.
+    pub fn remote_clusters(&self) -> impl Iterator<Item = &Arc<RemoteCluster>> {
+        self.remote_clusters.values()
+    }
+
+    /// Whether there is any.
+    pub fn has_remote_clusters(&self) -> bool {
+        !self.remote_clusters.is_empty()
+    }
+
+    /// The tables that have, or had, members in other regions.
+    pub fn replicated_tables(&self) -> impl Iterator<Item = &Arc<TableDescription>> {
+        self.replicated.values()
+    }
+
     pub(crate) fn backup_count(&self) -> usize {
         self.backups.size()
     }
@@ -385,6 +415,9 @@ impl Catalog {
     fn put_table(&mut self, table: &Arc<TableDescription>) {
         self.remove_table(table.id);
         self.tables.insert_mut(table.id, Arc::clone(table));
+        if table.replication.is_some() {
+            self.replicated.insert_mut(table.id, Arc::clone(table));
+        }
         if table.is_named() {
             self.names.insert_mut(table.name.as_str().into(), Arc::clone(table));
         }
@@ -394,6 +427,7 @@ impl Catalog {
         if let Some(table) = self.tables.get(&id) {
             self.names.remove_mut(table.name.as_str());
             self.tables.remove_mut(&id);
+            self.replicated.remove_mut(&id);
         }
     }
 

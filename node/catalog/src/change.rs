@@ -11,6 +11,7 @@
 //! store      06 │ its name
 //! backup     07 │ its id, a text
 //! job        08 │ its id, a text
+//! remote     09 │ the name of its region
 //! ```
 //!
 //! Keys and values are on disk: they never change, new versions of records come beside the old ones.
@@ -19,9 +20,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use stator_model::transfer::{Job, JobId};
-use stator_model::{Backup, BackupId, NodeId, ObjectStore, PartitionId, TableDescription, TableId};
+use stator_model::{
+    Backup, BackupId, NodeId, ObjectStore, PartitionId, RemoteCluster, TableDescription, TableId,
+};
 
-use crate::record::{access_key, backup, job, meta, node, object_store, partition, table};
+use crate::record::{
+    access_key, backup, job, meta, node, object_store, partition, remote_cluster, table,
+};
 use crate::{
     AccessKey, AccessKeyId, Error, FeatureLevel, Meta, NodeDescription, PartitionDescription,
 };
@@ -34,6 +39,7 @@ const ACCESS_KEY: u8 = 5;
 const OBJECT_STORE: u8 = 6;
 const BACKUP: u8 = 7;
 const JOB: u8 = 8;
+const REMOTE_CLUSTER: u8 = 9;
 
 /// One record put or removed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,6 +74,10 @@ pub enum Change {
     PutJob(Arc<Job>),
     /// Its record is gone.
     RemoveJob(JobId),
+    /// The remote cluster is this.
+    PutRemoteCluster(Arc<RemoteCluster>),
+    /// That of this region is gone.
+    RemoveRemoteCluster(String),
 }
 
 impl Change {
@@ -97,6 +107,10 @@ impl Change {
             Self::RemoveBackup(id) => (text_key(BACKUP, &id.to_string()), None),
             Self::PutJob(job) => (text_key(JOB, &job.id.to_string()), Some(job::encode(job))),
             Self::RemoveJob(id) => (text_key(JOB, &id.to_string()), None),
+            Self::PutRemoteCluster(remote) => {
+                (text_key(REMOTE_CLUSTER, &remote.region), Some(remote_cluster::encode(remote)))
+            }
+            Self::RemoveRemoteCluster(region) => (text_key(REMOTE_CLUSTER, region), None),
         }
     }
 
@@ -134,6 +148,10 @@ impl Change {
             (Record::Backup(id), None) => Ok(Self::RemoveBackup(id)),
             (Record::Job(id), Some(value)) => Ok(Self::PutJob(Arc::new(job::decode(id, value)?))),
             (Record::Job(id), None) => Ok(Self::RemoveJob(id)),
+            (Record::RemoteCluster(region), Some(value)) => {
+                Ok(Self::PutRemoteCluster(Arc::new(remote_cluster::decode(region, value)?)))
+            }
+            (Record::RemoteCluster(region), None) => Ok(Self::RemoveRemoteCluster(region)),
         }
     }
 }
@@ -148,6 +166,7 @@ enum Record {
     ObjectStore(String),
     Backup(BackupId),
     Job(JobId),
+    RemoteCluster(String),
 }
 
 impl Record {
@@ -181,6 +200,9 @@ impl Record {
                 let id = std::str::from_utf8(rest).ok().and_then(|id| id.parse().ok());
                 id.map(Self::Job).ok_or(Error::UnknownKey)
             }
+            Some((&REMOTE_CLUSTER, rest)) => String::from_utf8(rest.to_vec())
+                .map(Self::RemoteCluster)
+                .map_err(|_| Error::UnknownKey),
             Some(_) | None => Err(Error::UnknownKey),
         }
     }

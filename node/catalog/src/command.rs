@@ -6,15 +6,15 @@ use std::sync::Arc;
 use stator_model::transfer::Job;
 use stator_model::{
     Backup, DescriptionVersion, HashSecret, KeyAttribute, KeyType, Loading, PartitionId,
-    SettingsRefusal, TableDefinition, TableDescription, TableId, TableOwner, TableStatus,
-    TableUpdate, ThroughputMode, UnixMillis, limits,
+    Replication, SettingsRefusal, TableDefinition, TableDescription, TableId, TableOwner,
+    TableStatus, TableUpdate, ThroughputMode, UnixMillis, limits,
 };
 
 use crate::access_key::ACCESS_KEYS;
 use crate::{
     AccessKeyCommand, ArchiveCommand, ArchiveRefusal, Change, FeatureLevel, JobCommand, JobRefusal,
-    NodeCommand, NodeOutcome, NodeRefusal, PartitionDescription, ReplicaCommand, ReplicaRefusal,
-    ScalingCommand, ScalingRefusal, SplitCommand, SplitRefusal,
+    NodeCommand, NodeOutcome, NodeRefusal, PartitionDescription, RegionCommand, RegionRefusal,
+    ReplicaCommand, ReplicaRefusal, ScalingCommand, ScalingRefusal, SplitCommand, SplitRefusal,
 };
 
 /// What the catalog is asked to do.
@@ -97,6 +97,8 @@ pub enum Command {
     Archive(ArchiveCommand),
     /// Something about an export or an import.
     Job(JobCommand),
+    /// Something about remote clusters, or the members of a global table.
+    Region(RegionCommand),
 }
 
 impl Command {
@@ -123,6 +125,8 @@ pub struct NewTable {
     pub partitions: NonZeroU32,
     /// From where it gets its first items, if from anywhere.
     pub loading: Option<Loading>,
+    /// The global table that it joins, if it is a replica.
+    pub replication: Option<Arc<Replication>>,
 }
 
 impl NewTable {
@@ -139,7 +143,16 @@ impl NewTable {
         id.copy_from_slice(left);
         secret.copy_from_slice(right);
         let (id, hash_secret) = (TableId::from_random(id), HashSecret::from_bytes(secret));
-        Self { id, name, definition, owner, hash_secret, partitions, loading: None }
+        Self {
+            id,
+            name,
+            definition,
+            owner,
+            hash_secret,
+            partitions,
+            loading: None,
+            replication: None,
+        }
     }
 }
 
@@ -149,6 +162,8 @@ pub enum Claim {
     /// A client, or a caller that counts as one. The table stays whose it is.
     #[default]
     Client,
+    /// Another member of a global table has changed it first. It counts as a client, and its change does not travel on.
+    Region,
     /// A `Table` object of Kubernetes: the table is its own from now on.
     Object {
         /// Its name: `namespace/name`.
@@ -464,6 +479,9 @@ pub enum Refusal {
     /// Something about an export or an import.
     #[error(transparent)]
     Job(#[from] JobRefusal),
+    /// Something about remote clusters, or a global table.
+    #[error(transparent)]
+    Region(#[from] RegionRefusal),
     /// The cluster was not formed yet.
     #[error("the cluster is not formed")]
     NotFormed,

@@ -21,6 +21,7 @@ mod job;
 mod loading;
 mod node;
 mod owner;
+mod region;
 mod replicas;
 mod scaling;
 mod split;
@@ -34,8 +35,8 @@ use std::sync::Arc;
 
 use stator_model::{
     DescriptionVersion, Epoch, GlobalIndex, IndexUpdate, KeyRange, NodeId, PartitionId, ReplicaId,
-    TableDescription, TableId, TableOwner, TableSettings, TableStatus, TableUpdate, ThroughputMode,
-    UnixMillis, limits, planted,
+    TableDescription, TableId, TableOwner, TableSettings, TableStatus, TableUpdate, TagUpdate,
+    ThroughputMode, UnixMillis, limits, planted,
 };
 
 pub use due::ChangeLimits;
@@ -45,7 +46,7 @@ use crate::placement::Placement;
 use crate::record::table::level_of_settings;
 use crate::{
     Catalog, Change, Claim, Command, Decision, FeatureLevel, IndexRefusal, Meta, NewTable, Outcome,
-    PartitionDescription, Refusal,
+    PartitionDescription, Refusal, RegionRefusal,
 };
 
 #[cfg(test)]
@@ -89,6 +90,7 @@ impl Catalog {
             Command::SetThroughput(mode) => self.set_throughput(*mode),
             Command::Archive(command) => self.decide_archive(command, now),
             Command::Job(command) => self.decide_job(command, now),
+            Command::Region(command) => self.decide_region(command, now),
         }
     }
 
@@ -116,6 +118,7 @@ impl Catalog {
         self.check_level(definition.expiry_attribute.is_some(), FeatureLevel::TIME_TO_LIVE)?;
         self.check_level(!definition.global_indexes.is_empty(), FeatureLevel::GLOBAL_INDEXES)?;
         self.check_level(true, level_of_settings(&definition.settings))?;
+        self.check_level(new.replication.is_some(), FeatureLevel::REGIONS)?;
         let table =
             Arc::new(TableDescription { loading: self.loading_of(new)?, ..describe(new, now) });
         // Indexes begin with as many each, as far as their table leaves room.
@@ -172,7 +175,13 @@ impl Catalog {
         let mut updated = TableDescription { owner, ..update::updated(table, update, now)? };
         self.check_level(updated.settings != table.settings, level_of_settings(&updated.settings))?;
         self.archive_as_needed(&mut updated, now);
-        self.with_indexes(table, updated, &update.indexes, now)
+        if *claim == Claim::Client && update.settings.tags == TagUpdate::Keep {
+            region::check_steady(table)?;
+        }
+        if table.global().is_some() && updated.streams != table.streams {
+            return Err(RegionRefusal::StreamNeeded.into());
+        }
+        self.with_indexes(table, (updated, *claim != Claim::Region), &update.indexes, now)
     }
 
     /// Another index takes the place of this one.
@@ -187,14 +196,14 @@ impl Catalog {
         let gone = IndexUpdate::Delete { name: index.name.clone() };
         let made = GlobalIndex { filling: None, ..index.clone() };
         let updates = [gone, IndexUpdate::Create(made)];
-        self.with_indexes(table, TableDescription::clone(table), &updates, now)
+        self.with_indexes(table, (TableDescription::clone(table), false), &updates, now)
     }
 
-    /// A table is this from now on, and has these indexes made or deleted.
+    /// A table is this from now on, and has these indexes made or deleted. If the change `travels`, other regions follow it.
     fn with_indexes(
         &self,
         table: &Arc<TableDescription>,
-        mut updated: TableDescription,
+        (mut updated, travels): (TableDescription, bool),
         updates: &[IndexUpdate],
         now: UnixMillis,
     ) -> Result<Decision, Refusal> {
@@ -217,6 +226,9 @@ impl Catalog {
         self.check_level(updated.streams != table.streams, FeatureLevel::STREAMS)?;
         let expires = updated.time_to_live != table.time_to_live;
         self.check_level(expires, FeatureLevel::TIME_TO_LIVE)?;
+        if travels {
+            region::note_changes(table, &mut updated, now);
+        }
         let updated = Arc::new(updated);
         let mut changes = match made {
             Some(index) => {
@@ -238,6 +250,9 @@ impl Catalog {
         let table = self.named(name)?;
         Claim::Client.owner_of(table)?;
         check_deletion(table)?;
+        if table.status != TableStatus::Deleting {
+            region::check_steady(table)?;
+        }
         Ok(self.deleting(TableDescription::clone(table), now))
     }
 
@@ -312,6 +327,7 @@ impl Catalog {
         }
         let backup = self.last_backup(&table, now).map(Arc::new).map(Change::PutBackup);
         let mut table = TableDescription { status: TableStatus::Deleting, loading: None, ..table };
+        region::leave(&mut table);
         let mut after = self.clone();
         backup.iter().for_each(|backup| after.apply(backup));
         after.archive_as_needed(&mut table, now);
@@ -394,6 +410,7 @@ fn describe(new: &NewTable, now: UnixMillis) -> TableDescription {
     let NewTable { id, name, definition, owner, hash_secret, .. } = new.clone();
     let mut table = definition.into_table(id, name, hash_secret, now);
     table.owner = owner;
+    table.replication.clone_from(&new.replication);
     table.global_indexes = indexes::born((id, table.version), &table.global_indexes);
     table
 }
@@ -412,6 +429,7 @@ fn entries_of(table: &TableDescription, index: &GlobalIndex) -> TableDescription
         time_to_live: None,
         archiving: None,
         loading: None,
+        replication: None,
         owner: TableOwner::Api,
         settings: TableSettings::default(),
         ..table.clone()

@@ -25,6 +25,8 @@ pub enum RecordKind {
     Backup,
     /// An export or an import.
     Job,
+    /// A remote cluster.
+    RemoteCluster,
     /// Where a node stands while its cluster forms.
     Standing,
     /// What a node says of that to others.
@@ -42,6 +44,7 @@ impl fmt::Display for RecordKind {
             Self::ObjectStore => "object store",
             Self::Backup => "backup",
             Self::Job => "job",
+            Self::RemoteCluster => "remote cluster",
             Self::Standing => "standing",
             Self::Report => "report",
         })

@@ -36,9 +36,11 @@ impl FeatureLevel {
     pub const ARCHIVE: Self = Self(8);
     /// There are transactions.
     pub const TRANSACTIONS: Self = Self(9);
+    /// There are remote clusters and global tables.
+    pub const REGIONS: Self = Self(10);
 
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
-    pub const NEXT: Self = Self(10);
+    pub const NEXT: Self = Self(11);
 
     /// The level with this number.
     pub const fn new(raw: u32) -> Self {
@@ -68,7 +70,7 @@ impl FeatureRange {
     /// What this build can read and write.
     pub const SUPPORTED: Self = Self {
         min: FeatureLevel::ONE_NODE,
-        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::TRANSACTIONS },
+        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::REGIONS },
     };
 
     /// From `min` to `max`; `None` if there is no level in it.

@@ -1,6 +1,6 @@
 //! The cluster's metadata as a pure state machine: which tables there are, which partitions they
 //! have, which range of the key space each partition holds on which replicas, which nodes there are
-//! to hold them, the access keys of clients, object stores, backups, exports and imports.
+//! to hold them, the access keys of clients, object stores, backups, exports, imports and remote clusters.
 //!
 //! The catalog is replicated by a Raft group of its own. A [`Command`] goes to that group's leader,
 //! which [decides](Catalog::decide) it against its state: the answer is a typed [`Refusal`], or the
@@ -48,6 +48,7 @@ mod node;
 mod partition;
 mod placement;
 mod record;
+mod region;
 mod replicas;
 mod scaling;
 mod split;
@@ -67,6 +68,7 @@ pub use node::{Addresses, CatalogRole, Generation, NodeDescription, NodeState};
 pub use partition::{Meta, PartitionDescription, PlannedSplit, ReplicaChange};
 pub use placement::REPLICAS;
 pub use record::backup::{decode_about, decode_backup, encode_about, encode_backup};
+pub use region::{RegionCommand, RegionRefusal};
 pub use replicas::{ReplicaCommand, ReplicaRefusal};
 pub use scaling::{ScalingCommand, ScalingRefusal, TargetUpdate};
 pub use split::{SplitCommand, SplitRefusal};

@@ -15,6 +15,7 @@ pub(crate) mod meta;
 pub(crate) mod node;
 pub(crate) mod object_store;
 pub(crate) mod partition;
+pub(crate) mod remote_cluster;
 pub(crate) mod table;
 
 /// The bytes of a record.

@@ -8,13 +8,16 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::{Either, select};
 use stator_archive::{Bucket, BucketError, Scratch};
-use stator_model::{NodeId, ObjectStore, PartitionId, StartNumber, Timestamp, UnixMillis};
+use stator_model::{
+    NodeId, ObjectStore, PartitionId, Phase, RemoteCluster, StartNumber, Timestamp, UnixMillis,
+};
 use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
 use stator_replica::{Event, Published};
 use stator_store::Engine;
 
 use crate::archive::ArchiveSettings;
+use crate::regions::RegionSettings;
 use crate::shared::Shared;
 use crate::splits::SplitCause;
 use crate::transactions::TransactionSettings;
@@ -90,6 +93,17 @@ pub trait Environment: Send + Sync + 'static {
         remaining: Duration,
     ) -> impl Future<Output = Result<Bytes, Lost>> + Send;
 
+    /// Asks any node of another cluster, which gives it to [`regions::answer`](crate::regions::answer). It may take so long.
+    ///
+    /// # Errors
+    /// Why there is no answer, in words that stay the same as long as the cause does. It is not known what was done.
+    fn ask_region(
+        &self,
+        remote: &RemoteCluster,
+        bytes: Bytes,
+        limit: Duration,
+    ) -> impl Future<Output = Result<Bytes, String>> + Send;
+
     /// The default object store that the node was started with. One of the catalog takes its place.
     fn own_store(&self) -> Option<Arc<ObjectStore>>;
     /// The client of an object store. Sends no request.
@@ -139,6 +153,8 @@ pub struct Settings {
     pub archive: ArchiveSettings,
     /// How long the steps of transactions take.
     pub transactions: TransactionSettings,
+    /// How often the members of global tables talk, and how long they wait.
+    pub regions: RegionSettings,
     /// The shortest period of an incremental export.
     pub shortest_export: Duration,
 }
@@ -172,6 +188,8 @@ pub enum Question {
     Archive,
     /// To make the table of rows, or to finish the transactions of a partition.
     Transactions,
+    /// How far the partitions of a global table have shipped, or to take in what another region knows of its members.
+    Regions,
 }
 
 /// There is no answer.
@@ -268,6 +286,26 @@ pub enum Noted {
         arn: String,
         /// Why.
         problem: String,
+    },
+    /// Another region has got so many writes of a table, the oldest of which was made so long ago.
+    Shipped(usize, Option<Duration>),
+    /// A member of a global table has come further.
+    MemberMoved {
+        /// The name of the table.
+        table: String,
+        /// The region of the member.
+        region: String,
+        /// How far it is.
+        phase: Phase,
+    },
+    /// Something about a global table is not as it should be.
+    RegionTrouble {
+        /// The name of the table.
+        table: String,
+        /// The region that it is about.
+        region: String,
+        /// What it is, and what happens now.
+        what: String,
     },
     /// What a node sent is not understood.
     Misunderstood {

@@ -60,7 +60,7 @@ fn due_since(here: &impl Environment, since: Expiry, now: UnixMillis) -> Vec<Vec
         // A deleted table may wait for its last backup, and takes no writes.
         let due = picture
             .led()
-            .filter(|(_, table)| table.status != TableStatus::Deleting)
+            .filter(|(_, table)| table.status != TableStatus::Deleting && table.loading.is_none())
             .filter_map(|(handle, table)| {
                 let due = expiry::due(here.engine(), handle, table, (since, now), most);
                 here.readable(handle.partition(), "it cannot be read what has expired", due)

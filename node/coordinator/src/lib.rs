@@ -5,7 +5,7 @@
 //!   an operator's order ─► operators ───┤
 //!                              │
 //!                              └─► elsewhere: another node ─► serve, there
-//!   by itself ─► indexes, expiry, upkeep, splits, transactions, archive ─► the same ways
+//!   by itself ─► indexes, expiry, upkeep, splits, transactions, archive, regions ─► the same ways
 //! ```
 //!
 //! Everything here runs in an [`Environment`]: a server with threads, clocks and sockets, or the simulator, which runs the same functions
@@ -29,6 +29,7 @@ mod known;
 mod leader;
 pub mod loads;
 pub mod operators;
+pub mod regions;
 pub mod serve;
 mod shared;
 pub mod splits;

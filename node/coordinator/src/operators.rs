@@ -16,10 +16,10 @@ use stator_replica::Event;
 
 use self::catalog::{PartitionCommand, is_so, to_catalog};
 use crate::elsewhere::misunderstood;
-use crate::tables::{NotMade, has_catalog_up_to, propose};
+use crate::tables::{NotMade, has_catalog_up_to, leads_catalog, propose};
 use crate::{
-    DEADLINE, Environment, LeaderAnswer, Lost, Noted, Question, RETRY_AFTER, ask_leader, committed,
-    leader_of, members, replica, within,
+    DEADLINE, Environment, LeaderAnswer, Lost, Noted, Question, RETRY_AFTER, ask_leader, leader_of,
+    members, replica, within,
 };
 
 mod access_key;
@@ -29,6 +29,7 @@ pub mod backups;
 mod catalog;
 mod first_items;
 mod order;
+pub mod regions;
 mod split;
 pub mod stores;
 mod table;
@@ -37,6 +38,7 @@ pub use self::answer::Answer;
 pub use self::archive::ArchiveOrder;
 use self::catalog::refused;
 pub use self::order::Order;
+pub use self::regions::RegionOrder;
 
 /// How long another replica may take to lead: it has to have everything first.
 const LEAD_TIME: Duration = Duration::from_secs(5);
@@ -86,6 +88,7 @@ pub async fn operate(here: &impl Environment, order: &Order) -> Result<(), Failu
         | Order::ScaleTable(..)
         | Order::PutAccessKey(..)
         | Order::Backups(_)
+        | Order::Regions(_)
         | Order::DeleteAccessKey(_) => PartitionId::CATALOG,
     };
     let ask = |node| async move {
@@ -151,6 +154,7 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
             return follow_object(here, name, TableOrder::Release(release), deadline).await;
         }
         Order::Backups(order) => return archive::carry_out(here, order, deadline).await,
+        Order::Regions(order) => return regions::carry_out(here, order, deadline).await,
         Order::ScaleTable(name, ScaleUnits { index, from, to }) => {
             let (from, to) = ((from.read, from.write), (to.read, to.write));
             let command = ScalingCommand::Units { index: index.clone(), from, to };
@@ -183,6 +187,7 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
         | Order::ScaleTable(..)
         | Order::PutAccessKey(..)
         | Order::Backups(_)
+        | Order::Regions(_)
         | Order::DeleteAccessKey(_) => false,
     };
     match command {
@@ -248,11 +253,8 @@ async fn follow_object(
     {
         return Answer::Refused(in_its_words(Reason::Conflict, &error));
     }
-    let Some(index) = committed(here, deadline).await else {
+    if !leads_catalog(here, deadline).await {
         return not_leader(here, leader_of(here, PartitionId::CATALOG));
-    };
-    if !has_catalog_up_to(here, index, deadline).await {
-        return Answer::NotLeader(None);
     }
     let plan = |catalog: &Catalog| table::plan(here, catalog, name, order);
     let command = match here.view(|picture| plan(&picture.catalog)) {

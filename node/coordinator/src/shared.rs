@@ -6,6 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use stator_model::{NodeId, PartitionId};
 
 use crate::archive::Archives;
+use crate::regions::Regions;
 use crate::statements::Plans;
 use crate::throughput::Accounts;
 use crate::transactions::Transactions;
@@ -26,6 +27,8 @@ pub struct Shared {
     pub archives: Archives,
     /// What is left to do of transactions.
     pub transactions: Transactions,
+    /// How far other regions are.
+    pub regions: Regions,
     /// What PartiQL statements have become.
     pub plans: Plans,
 }

@@ -25,7 +25,7 @@ use tokio::sync::oneshot;
 use crate::items::{Sent, may_be_behind};
 use crate::{
     DEADLINE, Environment, LeaderAnswer, Lost, RETRY_AFTER, ask_leader, backups, committed,
-    elsewhere, held, leader_of, transfer,
+    elsewhere, held, leader_of, regions, transfer,
 };
 
 /// How long a look at tables waits for the leader of the catalog: an election, and a little.
@@ -202,6 +202,14 @@ pub async fn catch_up(here: &impl Environment, deadline: Duration) -> bool {
     }
 }
 
+/// Whether this node leads the catalog, and has all that was decided.
+pub(crate) async fn leads_catalog(here: &impl Environment, deadline: Duration) -> bool {
+    match committed(here, deadline).await {
+        Some(index) => has_catalog_up_to(here, index, deadline).await,
+        None => false,
+    }
+}
+
 /// Waits until the catalog here has its log up to this index; `false` if it does not in time.
 pub async fn has_catalog_up_to(
     here: &impl Environment,
@@ -251,7 +259,16 @@ async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply
         | Alteration::Scaling(_) => (None, None),
     };
     let command = here.view(|picture| alteration.validate(&picture.catalog, here.service()))?;
-    let table = decide(here, command, |refusal| alteration.refused(refusal)).await?;
+    let table = match alteration {
+        Alteration::UpdateTable(input) if let Some(update) = input.replicas() => {
+            Box::pin(regions::update_replicas(here, input.table().name(), update)).await?
+        }
+        Alteration::UpdateTable(_)
+        | Alteration::UpdateTimeToLive(_)
+        | Alteration::TagResource(_)
+        | Alteration::UntagResource(_)
+        | Alteration::Scaling(_) => decide(here, command, |it| alteration.refused(it)).await?,
+    };
     let described = described(here, table, held.unwrap_or_default());
     let described = match before {
         Some(before) => described.changed_from(before),

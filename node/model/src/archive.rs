@@ -117,6 +117,8 @@ pub enum Loading {
     Restore(Box<Restore>),
     /// From the files of an import.
     Import,
+    /// From the other members of a global table.
+    Replica,
 }
 
 /// A restore that is under way.
@@ -230,16 +232,19 @@ impl Backup {
 }
 
 impl TableDescription {
-    /// Whether its partitions are to be destroyed. One that is DELETING keeps them until its last backups are made.
+    /// Whether its partitions are to be destroyed. One that is DELETING keeps them until its last backups are made, and other
+    /// regions have its last writes.
     pub fn is_doomed(&self) -> bool {
-        self.status == crate::TableStatus::Deleting && self.archiving.is_none()
+        self.status == crate::TableStatus::Deleting
+            && self.archiving.is_none()
+            && self.global().is_none()
     }
 
     /// The restore that fills it, if one does.
     pub fn restore(&self) -> Option<&Restore> {
         match self.loading.as_ref()? {
             Loading::Restore(restore) => Some(restore),
-            Loading::Import => None,
+            Loading::Import | Loading::Replica => None,
         }
     }
 

@@ -126,6 +126,13 @@ impl BinaryItem {
         Self { size, bytes: bytes.into() }
     }
 
+    /// A copy of an item in any form.
+    pub fn of(item: &dyn ItemView) -> Self {
+        let mut bytes = Vec::with_capacity(item.size().0 as usize + 64);
+        item.put_binary(&mut bytes);
+        Self { size: item.size(), bytes: bytes.into() }
+    }
+
     /// Checks an item from end to end.
     ///
     /// # Errors

@@ -91,6 +91,21 @@ impl TableDefinition {
         }
     }
 
+    /// That of a table as it is.
+    pub fn of(table: &TableDescription) -> Self {
+        let whole = |index: &GlobalIndex| GlobalIndex { filling: None, ..index.clone() };
+        Self {
+            key_schema: table.key_schema.clone(),
+            local_indexes: table.local_indexes.clone(),
+            global_indexes: table.global_indexes.iter().map(whole).collect(),
+            stream: table.stream().map(|stream| stream.view),
+            expiry_attribute: table.expiry_attribute().map(str::to_owned),
+            billing: table.billing,
+            warm: table.history.warm,
+            settings: table.settings.clone(),
+        }
+    }
+
     /// Whether partitions have nothing to learn of it but its key and its local indexes, which never change.
     fn is_plain(&self) -> bool {
         self.stream.is_none()
@@ -130,6 +145,7 @@ impl TableDefinition {
                 .recovery
                 .map(|_| Archiving { since: version, recovery_enabled: Some(now) }),
             loading: None,
+            replication: None,
             billing: self.billing,
             owner: TableOwner::Api,
             settings: self.settings,
@@ -161,6 +177,8 @@ impl TableDefinition {
             settings.on_demand = OnDemandUpdate::default();
         }
         let stream = Some(self.stream).filter(|view| *view != table.stream().map(|it| it.view));
+        // A global table has a stream, whether it is declared or not.
+        let stream = stream.filter(|view| view.is_some() || table.global().is_none());
         let expiry = Some(&self.expiry_attribute)
             .filter(|attribute| attribute.as_deref() != table.expiry_attribute());
         let scaling = &self.settings.auto_scaling;

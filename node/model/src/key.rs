@@ -304,6 +304,21 @@ pub struct KeyRange {
 }
 
 impl KeyRange {
+    /// Whether ranges with these starts and ends have every key together. They may overlap.
+    pub fn cover_all<'a>(ranges: impl Iterator<Item = (&'a Bytes, Option<&'a Bytes>)>) -> bool {
+        let mut ranges: Vec<_> = ranges.collect();
+        ranges.sort();
+        let mut covered: &[u8] = &[];
+        for (start, end) in ranges {
+            match end {
+                _ if **start > *covered => return false,
+                Some(end) => covered = covered.max(end),
+                None => return true,
+            }
+        }
+        false
+    }
+
     /// The whole key space of a table.
     pub const ALL: Self = Self { start: Bytes::new(), end: None };
 

@@ -41,6 +41,8 @@ pub mod number;
 pub mod object_store;
 #[cfg(planted)]
 pub mod planted;
+pub mod region;
+pub mod replication;
 pub mod rules;
 pub mod scaling;
 pub mod set;
@@ -74,6 +76,10 @@ pub use key_attributes::KeyAttributes;
 pub use number::{Number, NumberError};
 pub use object_store::{
     DEFAULT_STORE, Hidden, ObjectStore, RecoverFrom, StoreKind, StoreLimits, StoreUri,
+};
+pub use region::{LastWrite, RegionId, RemoteCluster, Stamp};
+pub use replication::{
+    Link, Member, MemberRefusal, Phase, ReplicaStatus, Replication, SettingsChanged,
 };
 pub use rules::ValueRule;
 pub use set::{SetMembers, SetMismatch, set_union};

@@ -247,6 +247,28 @@ defects! {
     /// An archived partition is split while its child would inherit intents.
     SplitDespiteIntents,
 
+    // Global tables.
+    /// Of two writes with one timestamp, the one that was there first stays.
+    TieByArrival,
+    /// Tombstones are dropped whatever the other regions have.
+    TombstoneDroppedEarly,
+    /// A put from below the horizon is taken where no item is.
+    LatePutTaken,
+    /// What another region has written is shipped on.
+    ShippedBack,
+    /// A write that leaves its item as it was is not shipped.
+    UnchangedNotRecorded,
+    /// The delete of an item that has expired is stamped with the time of the delete.
+    ExpiryStampedNow,
+    /// A new member writes below the horizon of the others.
+    JoinedBelowHorizon,
+    /// The members that are left do not pass on what they have of one that is gone.
+    NoCopyAfterLoss,
+    /// Records that a region lacks are deleted, and it gets no new copy.
+    NoCopyAfterGap,
+    /// A merge is evaluated against the stamp that the store had, whatever is under way.
+    MergedByStore,
+
     // Throughput.
     /// A bank keeps half of the units that it grants, and grants them again.
     GrantedTwice,

@@ -1,11 +1,12 @@
 //! Tables as the catalog describes them.
 
 use std::fmt;
+use std::sync::Arc;
 
 use crate::{
     Archiving, AttributeMap, DescriptionVersion, GlobalIndex, HashSecret, KeyValue, Loading,
-    LocalIndex, Location, PrimaryKey, Stream, TableHistory, TableId, TableSettings, TimeToLive,
-    UnitChanges, UnixMillis, limits,
+    LocalIndex, Location, PrimaryKey, Replication, Stream, TableHistory, TableId, TableSettings,
+    TimeToLive, UnitChanges, UnixMillis, limits,
 };
 
 /// The type of a key attribute.
@@ -276,6 +277,8 @@ pub struct TableDescription {
     pub archiving: Option<Archiving>,
     /// From where it gets its first items, until it has them.
     pub loading: Option<Loading>,
+    /// Its members in other regions, if it has ever had or asked for one.
+    pub replication: Option<Arc<Replication>>,
     /// How it is paid for.
     pub billing: Billing,
     /// What decides all of this.

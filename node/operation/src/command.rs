@@ -4,8 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use stator_model::{
-    DescriptionVersion, Intent, ItemView, Location, SharedItem, TableDescription, TableId,
-    Timestamp, UnixMillis, planted,
+    DescriptionVersion, Intent, ItemView, LastWrite, Location, SharedItem, TableDescription,
+    TableId, Timestamp, UnixMillis, planted,
 };
 use stator_protocol::ApiError;
 
@@ -13,6 +13,7 @@ use crate::capacity::Charge;
 use crate::delete_item::DeleteItem;
 use crate::expire_item::{ExpireItem, ExpiryWrites};
 use crate::local_index::{LocalIndexes, LocalWrites};
+use crate::merge::Merge;
 use crate::put_item::PutItem;
 use crate::recording::Recording;
 use crate::transaction::{Finish, Prepare, RowCommand};
@@ -38,6 +39,8 @@ pub enum ItemCommand {
     Finish(Finish),
     /// A change of the row in which a transaction is decided.
     Row(Box<RowCommand>),
+    /// A write of another region.
+    Merge(Merge),
 }
 
 /// What a command comes to. Evaluating changes nothing.
@@ -91,6 +94,8 @@ pub struct Current {
     pub late_indexes: Vec<TableId>,
     /// For a finish, what its attempt holds of the item.
     pub intent: Option<Arc<Intent>>,
+    /// The last write of the key, for a command that [asks for it](ItemCommand::reads_stamp).
+    pub last_write: Option<LastWrite>,
     /// The timestamp that its write gets.
     pub timestamp: Timestamp,
     /// The time.
@@ -153,6 +158,7 @@ impl ItemCommand {
             }
             Self::Expire(it) => (&it.table, &it.location, &it.charge, it.local_indexes.as_ref()),
             Self::Finish(it) => (&it.table, &it.location, &it.charge, it.local_indexes.as_ref()),
+            Self::Merge(it) => (&it.table, &it.location, &it.charge, it.local_indexes.as_ref()),
             Self::Row(it) => (&it.table, &it.location, &it.charge, None),
             Self::Prepare(_) => unreachable!("the action of a prepare is no prepare"),
         };
@@ -197,6 +203,9 @@ impl ItemCommand {
             Self::Finish(Finish { location, attempt, commit, .. }) => {
                 Ok(Self::Finish(Finish::new(table, location, attempt, commit)))
             }
+            Self::Merge(Merge { from, write, item, .. }) => {
+                Merge::new(table, from, write, item).map(Self::Merge)
+            }
             Self::Row(row) => Ok(Self::Row(Box::new(RowCommand::new(table, row.key, row.change)))),
         }
     }
@@ -209,6 +218,13 @@ impl ItemCommand {
     /// Whether it is refused if the disk is nearly full. What ends a transaction never is.
     pub fn adds_data(&self) -> bool {
         matches!(self.action(), Self::Put(_) | Self::Update(_))
+            || matches!(self, Self::Merge(merge) if !merge.write.is_delete)
+    }
+
+    /// Whether it needs the stamp of what it finds. Other writes get a later one without a look.
+    #[inline]
+    pub fn reads_stamp(&self) -> bool {
+        matches!(self, Self::Merge(_) | Self::Expire(_)) && self.description().global().is_some()
     }
 
     /// What the locations of the item's collection begin with, if evaluating asks for the collection's size:
@@ -230,9 +246,9 @@ impl ItemCommand {
         matches!(self, Self::Put(PutItem { is_loaded: true, .. }) | Self::Expire(_))
     }
 
-    /// Whether it takes no units: no client has asked for it, or its transaction has paid with its prepares.
+    /// Whether it takes no units: no client has asked for it, or it is paid with its prepares or in another region.
     pub fn is_free(&self) -> bool {
-        self.is_by_service() || matches!(self, Self::Finish(_) | Self::Row(_))
+        self.is_by_service() || matches!(self, Self::Finish(_) | Self::Row(_) | Self::Merge(_))
     }
 
     /// Whether it has to wait until this intent of its item is finished.
@@ -274,6 +290,7 @@ impl ItemCommand {
             Self::Expire(expire) => expire.evaluate(item, current.now),
             Self::Prepare(prepare) => prepare.action().evaluate_item(item, current),
             Self::Finish(finish) => finish.evaluate(current.intent.as_deref()),
+            Self::Merge(merge) => merge.evaluate(current.last_write),
             Self::Row(row) => row.evaluate(item.as_ref(), current.timestamp),
         }
     }
@@ -295,6 +312,8 @@ impl ItemCommand {
         let may_refuse = !matches!(self, Self::Finish(_));
         if let Some(indexes) = local_indexes {
             let found = (before.as_ref(), current.collection_bytes);
+            // A merge that a full collection refused would hold up all that follow it.
+            let may_refuse = may_refuse && !matches!(self, Self::Merge(_));
             evaluation = indexes.complete(location, found, evaluation, may_refuse);
         }
         if let Some(write) = &evaluation.write {

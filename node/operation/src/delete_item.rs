@@ -136,7 +136,9 @@ impl DeleteItem {
     /// there. Charged for the item that was.
     pub(crate) fn evaluate(&self, current: Option<SharedItem>) -> Evaluation {
         let before = current.as_ref().map_or(ItemSize::default(), |item| item.size());
-        let write = current.is_some().then_some(ItemWrite::Delete);
+        // In a global table it also counts against a put that is still on its way.
+        let write =
+            (current.is_some() || self.table.global().is_some()).then_some(ItemWrite::Delete);
         let units = CapacityUnits::of_write(before, ItemSize::default());
         let old = current.filter(|_| self.return_old);
         Evaluation::new(write, Ok(Written::new(old, units, self.charge.clone())))

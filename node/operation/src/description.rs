@@ -59,7 +59,15 @@ impl DescribedTable {
         service: &ServiceInfo,
         now: UnixMillis,
     ) -> Self {
-        let (arn, status) = (service.table_arn(&table.name), table.status.name());
+        let is_changing = table.global().is_some_and(|members| !members.is_steady());
+        let status = match table.status {
+            TableStatus::Active if is_changing => TableStatus::Updating,
+            status @ (TableStatus::Creating
+            | TableStatus::Active
+            | TableStatus::Updating
+            | TableStatus::Deleting) => status,
+        };
+        let (arn, status) = (service.table_arn(&table.name), status.name());
         let (service, gone) = (service.clone(), Vec::new());
         Self { table, statistics, service, arn, status, now, gone, before: None }
     }
@@ -108,6 +116,7 @@ impl DescribedTable {
             self.write_global_indexes(description);
             description.member("CreationDateTime").timestamp(self.table.created);
             self.write_stream(description);
+            self.write_replicas(description);
             restore::write_summary(description, &self.table, &self.service);
             self.write_rest(description, self.status);
         });
@@ -127,6 +136,23 @@ impl DescribedTable {
             let arn = format!("{}/stream/{label}", self.arn);
             description.member("LatestStreamArn").text(&arn);
         }
+    }
+
+    /// The replicas in other regions.
+    fn write_replicas(&self, description: &mut JsonWriter) {
+        let Some(members) = self.table.global() else { return };
+        description.member("GlobalTableVersion").text("2019.11.21");
+        description.member("Replicas").array(|list| {
+            for (_, member, link) in members.peers() {
+                list.object(|replica| {
+                    replica.member("RegionName").text(&member.region);
+                    replica.member("ReplicaStatus").text(member.status(link).name());
+                    if let Some(problem) = &link.problem {
+                        replica.member("ReplicaStatusDescription").text(problem);
+                    }
+                });
+            }
+        });
     }
 
     /// The key attributes of the table and of its indexes.

@@ -42,6 +42,7 @@ mod legacy;
 pub mod list_tables;
 pub mod list_tags_of_resource;
 mod local_index;
+pub mod merge;
 mod moment;
 mod only_table;
 mod options;

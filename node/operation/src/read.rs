@@ -8,7 +8,7 @@ use std::sync::Arc;
 use stator_catalog::{Catalog, PartitionDescription};
 use stator_model::{
     ItemSize, KeyRange, KeyType, LocalIndexId, Location, LogIndex, PartitionId, Shard, SharedItem,
-    TableId, Timestamp,
+    Stamp, TableId, Timestamp,
 };
 use stator_protocol::ApiError;
 
@@ -78,7 +78,7 @@ pub enum Wanted {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Version {
     /// It is there, with this stamp.
-    Written(Timestamp),
+    Written(Stamp),
     /// It is missing, and this partition has not deleted it after this entry of its log.
     Missing(PartitionId, LogIndex),
 }
@@ -240,6 +240,8 @@ pub struct Changes {
     pub has_ended: bool,
     /// Whether records went before their time that the reader has not seen. There are none then.
     pub is_trimmed: bool,
+    /// The last record that was passed over, because only other regions read it.
+    pub passed: Timestamp,
 }
 
 /// A record of the change log. An image is the whole item, or its key.

@@ -13,6 +13,8 @@ pub struct Recording<'a> {
     view: Option<StreamView>,
     /// The archive wants both images whole.
     is_archived: bool,
+    /// Other regions want the new one whole.
+    is_global: bool,
     is_by_service: bool,
 }
 
@@ -41,7 +43,11 @@ impl<'t> Recording<'t> {
         let view = table.stream().map(|stream| stream.view);
         let is_archived = table.archiving.is_some();
         let is_read = view.is_some() || !indexes.is_empty() || is_archived;
-        is_read.then_some(Self { schema, indexes, view, is_archived, is_by_service })
+        // A global table has a stream.
+        is_read.then(|| {
+            let is_global = table.global().is_some();
+            Self { schema, indexes, view, is_archived, is_global, is_by_service }
+        })
     }
 
     /// How a write of this table is recorded where only a stream reads it, one with this view.
@@ -51,6 +57,7 @@ impl<'t> Recording<'t> {
             indexes: &[],
             view: Some(view),
             is_archived: false,
+            is_global: false,
             is_by_service,
         }
     }
@@ -81,6 +88,7 @@ impl<'t> Recording<'t> {
     /// What is recorded of an item as it is.
     pub fn after<'a>(&self, item: &'a dyn ItemView) -> Image<'a> {
         if self.is_archived
+            || self.is_global
             || self.view.is_some_and(StreamView::shows_new)
             || self.indexes.iter().any(|index| index.projection == Projection::All)
         {

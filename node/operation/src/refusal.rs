@@ -1,7 +1,7 @@
 //! What clients get when the catalog refuses a command.
 
-use stator_catalog::{ArchiveRefusal, IndexRefusal, Refusal};
-use stator_model::{KeyType, TableStatus, limits};
+use stator_catalog::{ArchiveRefusal, IndexRefusal, Refusal, RegionRefusal};
+use stator_model::{KeyType, MemberRefusal, TableStatus, limits};
 use stator_protocol::ApiError;
 
 use crate::constraint::invalid;
@@ -64,6 +64,7 @@ pub(crate) fn error(refusal: &Refusal) -> ApiError {
         )),
         Refusal::TooManyTags { .. } => tags::too_many(),
         Refusal::Archive(refusal) => of_archive(refusal),
+        Refusal::Region(refusal) => of_region(refusal),
         Refusal::NotFormed | Refusal::NoPlace => ApiError::unavailable(),
         // Not the client's doing: sent again, the request draws another id, or the operator helps.
         Refusal::TableIdTaken { .. }
@@ -79,6 +80,27 @@ pub(crate) fn error(refusal: &Refusal) -> ApiError {
         | Refusal::Replicas(_)
         | Refusal::Scaling(_)
         | Refusal::Split(_) => ApiError::internal(),
+    }
+}
+
+fn of_region(refusal: &RegionRefusal) -> ApiError {
+    match refusal {
+        RegionRefusal::UnderWay | RegionRefusal::Stale => {
+            ApiError::resource_in_use("The resource which you are attempting to change is in use.")
+        }
+        RegionRefusal::StreamNeeded => {
+            invalid("Disabling Stream is not allowed for a Global Table replica.")
+        }
+        RegionRefusal::Member(MemberRefusal::NotFound(region)) => ApiError::validation(format!(
+            "Update global table operation failed because one or more replicas were not part of the \
+             global table. Please retry the request without these replicas: [{region}]."
+        )),
+        RegionRefusal::Member(MemberRefusal::TooMany) => {
+            ApiError::limit_exceeded(format!("Subscriber limit exceeded: {refusal}"))
+        }
+        RegionRefusal::Member(MemberRefusal::Exists(_))
+        | RegionRefusal::TooManyRemotes
+        | RegionRefusal::ClusterTaken(_) => ApiError::validation(refusal.to_string()),
     }
 }
 

@@ -7,6 +7,7 @@
 
 pub(crate) mod indexes;
 mod members;
+mod replicas;
 
 use stator_catalog::{Command, Refusal};
 use stator_model::definition::{BillingMode, StreamDraft};
@@ -20,12 +21,14 @@ use crate::create_table::schema;
 use crate::{DescribedTable, ServiceInfo, TableReference, billing, refusal, settings};
 
 use members::Members;
+pub use replicas::{ReplicaUpdate, already_existed};
 
 /// An UpdateTable request, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
     table: TableReference,
     update: TableUpdate,
+    replicas: Option<ReplicaUpdate>,
 }
 
 impl Input {
@@ -45,12 +48,18 @@ impl Input {
         let units = it.provisioned_throughput.take().map(|units| units.check(&mut violations));
         let settings = std::mem::take(&mut it.settings).check(&mut violations);
         let stream = it.stream.take().map(|stream| stream.check(&mut violations));
+        let mut refused = it.refused();
+        let replicas = it.replica_updates.take();
+        let replicas = replicas.map(|all| replicas::asked(&mut violations, all, &mut refused));
         it.check_refused(&mut violations);
-        let refused = it.refused();
         let indexes = indexes::asked(&mut violations, it.index_updates.take().unwrap_or_default());
         violations.finish()?;
 
         none_refused("UpdateTable", &refused)?;
+        it.check_consistency(
+            replicas.iter().flatten().any(|it| matches!(it, ReplicaUpdate::Create(_))),
+        )?;
+        let replicas = replicas.map(replicas::only).transpose()?;
         let mut settings = settings.update()?;
         let on_demand = it.on_demand_throughput.map(|caps| caps.update()).transpose()?;
         settings.on_demand = on_demand.unwrap_or_default();
@@ -62,8 +71,21 @@ impl Input {
             time_to_live: None,
             settings,
         };
-        check_families(&update)?;
-        Ok(Self { table, update })
+        match &replicas {
+            None => check_families(&update)?,
+            Some(_) if update.is_empty() => {}
+            Some(_) => {
+                return Err(invalid(
+                    "Replica modification must be the only operation in the request",
+                ));
+            }
+        }
+        Ok(Self { table, update, replicas })
+    }
+
+    /// What becomes of a replica. That takes more than a command of the catalog, and nothing else changes then.
+    pub const fn replicas(&self) -> Option<&ReplicaUpdate> {
+        self.replicas.as_ref()
     }
 
     /// The table that the request names.

@@ -22,6 +22,7 @@ mod answer;
 mod command;
 mod control;
 mod found;
+mod merge;
 mod part;
 mod refusal;
 mod transaction;

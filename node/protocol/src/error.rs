@@ -166,6 +166,11 @@ impl ApiError {
         Self::new(ErrorCode::AccessDeniedException, "Access is denied")
     }
 
+    /// The same with a reason that the service does not have.
+    pub fn access_denied_because(message: impl Into<Message>) -> Self {
+        Self::new(ErrorCode::AccessDeniedException, message)
+    }
+
     /// A table in a state that forbids the operation.
     pub fn resource_in_use(message: impl Into<Message>) -> Self {
         Self::new(ErrorCode::ResourceInUseException, message)

@@ -152,10 +152,11 @@ impl<'a> Source<'a> {
             self.view.scan(self.handle.tablet(), Bound::Excluded(&from), Bound::Included(&end))
         {
             let (key, value) = record?;
-            let ChangeRecord { old, new, transactions, .. } = ChangeRecord::decode(&value)?;
+            let ChangeRecord { old, new, transactions, regions, .. } =
+                ChangeRecord::decode(&value)?;
             let position = keys::timestamp_in(&key)?;
             let at = transactions.commit.map_or(position, |commit| commit.at);
-            if progress.until < at && at <= until {
+            if progress.until < at && at <= until && !regions.is_unchanged {
                 progress.bytes = progress.bytes.saturating_add(value.len() as u64);
                 let location =
                     new.as_ref().or(old.as_ref()).and_then(|item| location(self.table, item));

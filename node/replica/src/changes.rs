@@ -14,6 +14,8 @@ use crate::trim::relieved;
 
 /// After every moment.
 const END: Timestamp = Timestamp::from_bits(u64::MAX);
+/// Bytes of records that one read passes over, about: those that no stream shows.
+const PASSED: usize = 1 << 20;
 
 /// All shards of a partition, in the order in which they were written. Those that have ended did so with their last record, or with
 /// their start if they have none.
@@ -67,7 +69,8 @@ pub(crate) fn read_changes(
     // A reader that begins at the start of the shard gets the oldest record that is there.
     let is_within = walk.after > shard.started && walk.after < last;
     let is_trimmed = is_within && walk.after < relieved(&*view, handle)?;
-    let mut found = Changes { changes: Vec::new(), has_ended: false, is_trimmed };
+    let mut found =
+        Changes { changes: Vec::new(), has_ended: false, is_trimmed, passed: Timestamp::ZERO };
     if is_trimmed {
         return Ok(Some(found));
     }
@@ -77,15 +80,20 @@ pub(crate) fn read_changes(
         return Ok(Some(found));
     }
     let (from, end) = (keys::change_key(partition, after), keys::change_key(partition, last));
-    let mut room = walk.room;
+    let (mut room, mut passed) = (walk.room, 0);
     let mut records = view.scan(tablet, Bound::Excluded(&from), Bound::Included(&end));
-    while !room.is_used_up() {
+    while !room.is_used_up() && passed < PASSED {
         let Some(record) = records.next() else {
             found.has_ended = shard.ended.is_some();
             break;
         };
         let (key, value) = record?;
-        let change = change(&key, &ChangeRecord::decode(&value)?)?;
+        let record = ChangeRecord::decode(&value)?;
+        let change = change(&key, &record)?;
+        if record.regions.is_unchanged {
+            (found.passed, passed) = (change.at, passed + value.len());
+            continue;
+        }
         room.take_bytes(change.bytes());
         found.changes.push(change);
     }

@@ -8,7 +8,7 @@ use rpds::RedBlackTreeMapSync;
 use stator_catalog::{Catalog, Command, Outcome, Refusal};
 use stator_log::{Checkpoint, Record};
 use stator_model::{
-    DescriptionVersion, Intent, LogIndex, NodeId, PartitionId, ReplicaId, SharedItem,
+    DescriptionVersion, Intent, LastWrite, LogIndex, NodeId, PartitionId, ReplicaId, SharedItem,
     TableDescription, TableId, TabletId, Timestamp, UnixMillis, planted,
 };
 use stator_operation::{Current, ItemCommand, Preview, Written};
@@ -106,6 +106,8 @@ pub struct Prefetched {
     pub applied: LogIndex,
     /// The item.
     pub item: Option<SharedItem>,
+    /// The last write of its key, if the command asks for that.
+    pub last_write: Option<LastWrite>,
     /// What was evaluated of the command against it.
     pub preview: Option<Box<Preview>>,
     /// Bytes of the item's collection; 0 where nothing asks for them.

@@ -179,6 +179,9 @@ fn add(
     at: Timestamp,
     record: &ChangeRecord,
 ) {
+    if record.regions.is_unchanged {
+        return;
+    }
     let before = record.old.as_ref().map(|old| to_item(old));
     let before = before.and_then(|old| index.location(table, &old));
     let entry = record.new.as_ref().and_then(|new| index.entry(&table.key_schema, new));

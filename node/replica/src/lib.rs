@@ -39,9 +39,11 @@ mod proof;
 mod read;
 pub mod rebuild;
 pub mod recover;
+pub mod shipping;
 mod snapshot;
 pub mod split;
 mod tail;
+pub mod tombstones;
 mod trim;
 
 pub use apply::{

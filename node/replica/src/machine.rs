@@ -90,6 +90,7 @@ impl Draft {
     }
 }
 
+#[expect(clippy::large_enum_variant, reason = "nearly all are those of tables")]
 enum Staged {
     Catalog(Vec<stator_catalog::Change>),
     Table(table::Staged),

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use stator_model::{
-    IndexLocation, ItemSize, ItemView as _, KeyRange, LocalIndexId, Location, SharedItem, TabletId,
-    planted,
+    IndexLocation, ItemSize, ItemView as _, KeyRange, LastWrite, LocalIndexId, Location,
+    SharedItem, TabletId, planted,
 };
 use stator_operation::ItemCommand;
 use stator_operation::read::{
@@ -15,6 +15,7 @@ use stator_operation::read::{
 use stator_store::{Engine, Entries, Error, ReadView, StoredItem, Value, collection, keys};
 
 use crate::changes::{read_changes, read_shards};
+use crate::tombstones;
 use crate::{Prefetched, ReplicaHandle};
 
 /// Entries of local indexes that are looked at in one go. All indexes of a table lie beside each other, so
@@ -57,7 +58,14 @@ pub fn prefetch(
 ) -> Result<Prefetched, Error> {
     // The applied index is read first: what is read then is at least as new.
     let applied = handle.applied();
-    let item = read_item(engine, handle, command.location())?;
+    let stored = engine.get(handle.tablet(), &keys::item_key(command.location()))?;
+    let stored = stored.map(StoredItem::parse).transpose()?;
+    let last_write = match &stored {
+        _ if !command.reads_stamp() => None,
+        Some(item) => Some(LastWrite { stamp: item.header().stamp(), is_delete: false }),
+        None => tombstones::last_delete(engine, handle, command.location())?,
+    };
+    let item = stored.map(|item| Arc::new(item) as SharedItem);
     let collection_bytes = match command.collection() {
         None => 0,
         Some(collection) => {
@@ -66,7 +74,7 @@ pub fn prefetch(
         }
     };
     let preview = command.preview(item.clone());
-    Ok(Prefetched { applied, item, preview, collection_bytes })
+    Ok(Prefetched { applied, item, last_write, preview, collection_bytes })
 }
 
 /// Looks one item up.
@@ -95,7 +103,7 @@ fn read_versioned(
         let version = Version::Missing(handle.partition(), index.unwrap_or_default());
         return Ok(Versioned { version, size: ItemSize(0), item: None });
     };
-    let (version, size) = (Version::Written(item.header().timestamp), item.size());
+    let (version, size) = (Version::Written(item.header().stamp()), item.size());
     let is_wanted = wanted == Wanted::Item(version) || planted!(NoSecondLook);
     Ok(Versioned { version, size, item: is_wanted.then(|| Arc::new(item) as SharedItem) })
 }

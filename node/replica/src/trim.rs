@@ -2,8 +2,8 @@
 //!
 //! A record is deleted once no stream shows it any more and all indexes have applied it, and the archive has it. If a stream still
 //! shows it, the parts that only the others needed are deleted then. The archive is waited for as long as a stream shows a record. If a
-//! disk is nearly full, the oldest records are deleted early: readers of the stream get an error that some are missing, and the archive
-//! has a gap.
+//! disk is nearly full, the oldest records are deleted early: readers of the stream get an error that some are missing, the archive
+//! has a gap, and another region that lacks them gets a new copy.
 
 use std::ops::{Bound, Range};
 
@@ -21,7 +21,7 @@ use crate::archive::notes::{self, Notes};
 use crate::changes::{ended_shards, read_state};
 use crate::entry::{Effect, STEP_BYTES};
 use crate::event::Upkeep;
-use crate::{ReplicaHandle, feed};
+use crate::{ReplicaHandle, feed, shipping};
 
 /// Keys that are deleted at one time, at most: the deletions are one entry of the log.
 const FORGOTTEN: usize = 5_000;
@@ -39,6 +39,8 @@ const END: Timestamp = Timestamp::from_bits(u64::MAX);
 const SHOWN: &[u8] = b"shown";
 /// The name of the cursor up to which records were deleted early.
 const RELIEF: &[u8] = b"relief";
+/// The name of the cursor up to which records of a global table are deleted.
+const DELETED: &[u8] = b"deleted";
 
 /// A partition at one moment.
 struct Look<'a> {
@@ -118,12 +120,15 @@ impl<'a> Look<'a> {
 
     /// Deletes these keys. Which records are needed depends on the version of the table: a partition with another version is left alone.
     fn delete(&self, keys: Vec<Bytes>, not_before: UnixMillis) -> Upkeep {
-        // IMPORTANT: in the same entry. The archive must not take what is left for all that there was.
+        // IMPORTANT: in the same entry. The archive and other regions must not take what is left for all that there was.
         let is_record = |key: &Bytes| key.first() == Some(&(KeyKind::ChangeRecord as u8));
         let notes = self.notes().filter(|_| keys.iter().any(is_record) && !planted!(GapNotNoted));
         let lost = notes.map(|notes| notes.set_lost(self.handle.forgotten()));
+        let is_shipped = self.table.global().is_some() && keys.iter().any(is_record);
+        let deleted = (is_shipped && !planted!(NoCopyAfterGap))
+            .then(|| self.set(DELETED, self.handle.forgotten()));
         let effects = keys.into_iter().map(|key| Effect { key, value: None });
-        self.upkeep(effects.chain(lost).collect(), not_before)
+        self.upkeep(effects.chain(lost).chain(deleted).collect(), not_before)
     }
 
     fn upkeep(&self, effects: Vec<Effect>, not_before: UnixMillis) -> Upkeep {
@@ -188,7 +193,8 @@ pub fn relieve(
         return Ok(None);
     }
     let look = Look::at(engine, handle, table)?;
-    let mut archived = look.archived()?;
+    // Other regions are waited for as the archive is.
+    let mut archived = look.archived()?.min(shipping::noted_by_all(&*look.view, handle, table)?);
     if look.has_more_than(WORTH_A_GAP, archived)? {
         let recent = UnixMillis(look.state.highest.millis().0.saturating_sub(ARCHIVE_WAIT_MILLIS));
         archived = archived.max(Timestamp::before(recent));
@@ -207,6 +213,14 @@ pub fn relieve(
 /// Up to when records of a partition were deleted early.
 pub(crate) fn relieved(view: &dyn ReadView, handle: &ReplicaHandle) -> Result<Timestamp, Error> {
     cursor_at(view, handle, RELIEF)
+}
+
+/// Up to when they were deleted while its table was global.
+pub(crate) fn deleted_until(
+    view: &dyn ReadView,
+    handle: &ReplicaHandle,
+) -> Result<Timestamp, Error> {
+    cursor_at(view, handle, DELETED)
 }
 
 /// Up to when its records hold only what streams show.
@@ -252,7 +266,8 @@ pub fn unshown(
     let is_part = |view| view != StreamView::NewAndOldImages;
     // Otherwise records hold nothing that streams do not show.
     let has_others = !table.global_indexes.is_empty() || table.archiving.is_some();
-    if !has_others || !table.streams.iter().any(|it| is_part(it.view)) {
+    // Other regions read them whole, for as long as they are kept.
+    if !has_others || table.global().is_some() || !table.streams.iter().any(|it| is_part(it.view)) {
         return Ok(None);
     }
     let look = Look::at(engine, handle, table)?;
@@ -307,7 +322,7 @@ fn shown(record: &ChangeRecord, table: &TableDescription, view: StreamView) -> O
     let old = record.old.as_ref().map(|item| recording.before(item));
     let new = record.new.as_ref().map(|item| recording.after(item));
     let (old, new) = (old.as_ref().map(|it| it.view()), new.as_ref().map(|it| it.view()));
-    Some(change::encode(record.by_service, record.transactions, old, new).into())
+    Some(change::encode(record.by_service, (record.transactions, record.regions), old, new).into())
 }
 
 /// Notes that these records are being deleted; returns the timestamp of the last one.

@@ -30,6 +30,7 @@ pub(crate) fn catalog() -> Catalog {
     let partition = KeyAttribute { name: "pk".to_owned(), key_type: KeyType::S };
     let table = NewTable {
         loading: None,
+        replication: None,
         id: TableId::from_random([5; 16]),
         name: "music".to_owned(),
         definition: TableDefinition::new(KeySchema { partition, sort: None }),

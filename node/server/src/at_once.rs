@@ -10,7 +10,7 @@ use std::time::Duration;
 use stator_admin::api::{Failure, Reset};
 use stator_catalog::AccessKey;
 use stator_coordinator::indexes;
-use stator_model::{TableId, TableStatus};
+use stator_model::{RemoteCluster, TableId, TableStatus};
 use stator_operation::{BackupChange, ItemRequest, Reply, Request, TableReference};
 use stator_protocol::ApiError;
 
@@ -146,6 +146,17 @@ impl Service for AtOnce {
 
     async fn reset(&self) -> Option<Result<Reset, Failure>> {
         if self.resets { Some(reset(&self.node).await) } else { None }
+    }
+
+    fn remote_cluster<'a>(
+        &self,
+        region: impl FnOnce() -> Option<&'a str>,
+    ) -> Option<Arc<RemoteCluster>> {
+        self.node.remote_cluster(region)
+    }
+
+    async fn forward(&self, remote: &RemoteCluster, sent: Sent<'_>) -> Result<Vec<u8>, ApiError> {
+        self.node.forward(remote, sent).await
     }
 
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>> {

@@ -11,10 +11,12 @@ use stator_model::StoreUri;
 mod admin;
 mod archive;
 mod recover;
+mod regions;
 
 pub use admin::{AccessKeyCommand, Admin, AdminCommand};
 pub use archive::{ArchiveCommand, BackupCommand, PutStore, RestoreCommand, StoreCommand};
 pub use recover::Recover;
+pub use regions::RegionCommand;
 
 /// The data directory unless the command line names another.
 const DEFAULT_DATA: &str = "./stator-data";
@@ -144,6 +146,10 @@ pub struct Dev {
     #[arg(long, value_name = "ADDR", default_value_t = loopback(0))]
     pub admin_listen: SocketAddr,
 
+    /// Where the clusters of other regions reach this one, for global tables [default: nowhere]
+    #[arg(long, value_name = "ADDR")]
+    pub regions_listen: Option<SocketAddr>,
+
     /// The AWS region to answer as, in ARNs and texts
     #[arg(long, default_value = "us-east-1", value_parser = region)]
     pub region: String,
@@ -223,6 +229,7 @@ impl Dev {
     /// The first address that other machines could reach although no option allows it, with the option that sets it.
     pub fn exposed(&self) -> Option<(&'static str, SocketAddr)> {
         let ports = [("--listen", self.listen.address), ("--admin-listen", self.admin_listen)];
+        let ports = ports.into_iter().chain(self.regions_listen.map(|it| ("--regions-listen", it)));
         let is_exposed =
             |address: SocketAddr| !self.insecure_listen_anywhere && !address.ip().is_loopback();
         ports.into_iter().find(|(_, address)| is_exposed(*address))
@@ -236,8 +243,7 @@ pub(crate) const fn loopback(port: u16) -> SocketAddr {
 
 /// Accepts the characters of AWS's regions only: a region becomes a part of ARNs and texts.
 pub(crate) fn region(text: &str) -> Result<String, &'static str> {
-    let allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
-    if text.is_empty() || text.len() > 32 || !text.bytes().all(allowed) {
+    if !stator_model::region::is_region_name(text) {
         return Err("1 to 32 of a-z, 0-9 and '-', such as us-east-1 or local");
     }
     Ok(text.to_owned())

@@ -13,7 +13,7 @@
 //!   initialNodes: [node-0, node-1, node-2]   # those that form the cluster; others join it
 //! node: {name: node-0, zone: zone-a, pool: default}
 //! data: /var/lib/stator
-//! listen: {client: "127.0.0.1:8000", peer: "127.0.0.1:7000", admin: "127.0.0.1:9000"}
+//! listen: {client: "127.0.0.1:8000", peer: "127.0.0.1:7000", admin: "127.0.0.1:9000", regions: "127.0.0.1:7100"}
 //! advertise: {client: "node-0.nodes:8000", peer: "node-0.nodes:7000"}   # as listen, if absent
 //! seeds: ["nodes.shop.svc:7000"]           # looked up again and again
 //! tls: {certificate: tls.crt, key: tls.key, authority: ca.crt, protectMetrics: false}
@@ -148,6 +148,9 @@ pub struct Listen {
     /// For operators, /healthz, /readyz and /metrics.
     #[cfg_attr(test, schemars(with = "String"))]
     pub admin: SocketAddr,
+    /// For the nodes of other clusters. Without it the node takes no part in global tables.
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    pub regions: Option<SocketAddr>,
 }
 
 /// `advertise`: `host:port` each.

@@ -10,6 +10,7 @@ mod error;
 mod find;
 mod object_store;
 pub(crate) mod recover;
+mod regions;
 mod show;
 mod target;
 
@@ -161,6 +162,10 @@ impl Console {
             AdminCommand::ObjectStore(command) => return self.object_store(command).await,
             AdminCommand::Backup(command) => self.backup(command).await?,
             AdminCommand::Restore(command) => self.restore(command).await?,
+            AdminCommand::Region(command) => self.region(command).await?,
+            AdminCommand::Replicas { table, detach } => {
+                self.replicas(table, detach.as_deref()).await?
+            }
             AdminCommand::Archive(command) => return self.archive(command).await,
             AdminCommand::Throughput { mode } => {
                 self.client.command(Command::SetThroughput(*mode)).await?;

@@ -29,6 +29,7 @@ use bytes::Bytes;
 use stator_admin::api::{Failure, Reset};
 use stator_catalog::AccessKey;
 pub use stator_coordinator::items::Sent;
+use stator_model::RemoteCluster;
 use stator_operation::{Reply, Request};
 use stator_protocol::ApiError;
 use tokio::runtime::Handle;
@@ -63,6 +64,26 @@ pub trait Service: Send + Sync + 'static {
         std::future::ready(None)
     }
 
+    /// The cluster that answers a request which is signed for a region, if that is another one.
+    fn remote_cluster<'a>(
+        &self,
+        _region: impl FnOnce() -> Option<&'a str>,
+    ) -> Option<Arc<RemoteCluster>> {
+        None
+    }
+
+    /// Has that cluster answer. Returns the body of its answer.
+    ///
+    /// # Errors
+    /// What the client gets instead.
+    fn forward(
+        &self,
+        _remote: &RemoteCluster,
+        _sent: Sent<'_>,
+    ) -> impl Future<Output = Result<Vec<u8>, ApiError>> + Send {
+        std::future::ready(Err(ApiError::internal()))
+    }
+
     /// The access key of this id, if there is one now.
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>>;
 }
@@ -74,6 +95,17 @@ impl<S: Service> Service for Arc<S> {
 
     async fn reset(&self) -> Option<Result<Reset, Failure>> {
         S::reset(self).await
+    }
+
+    fn remote_cluster<'a>(
+        &self,
+        region: impl FnOnce() -> Option<&'a str>,
+    ) -> Option<Arc<RemoteCluster>> {
+        S::remote_cluster(self, region)
+    }
+
+    async fn forward(&self, remote: &RemoteCluster, sent: Sent<'_>) -> Result<Vec<u8>, ApiError> {
+        S::forward(self, remote, sent).await
     }
 
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>> {

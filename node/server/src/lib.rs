@@ -24,5 +24,6 @@ mod places;
 mod priority;
 pub mod process;
 pub mod random;
+mod regions;
 mod reset;
 mod turns;

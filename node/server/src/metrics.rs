@@ -9,6 +9,7 @@
 mod archive;
 mod capacity;
 mod log;
+mod regions;
 mod replica;
 mod statements;
 mod store;
@@ -28,6 +29,7 @@ use stator_protocol::ErrorCode;
 pub(crate) use self::archive::ArchiveMetrics;
 pub(crate) use self::capacity::Capacity;
 pub(crate) use self::log::{LogMetrics, MeteredDir};
+pub(crate) use self::regions::RegionMetrics;
 pub(crate) use self::replica::{ReplicaMetrics, Replicas};
 pub(crate) use self::statements::StatementPlans;
 pub(crate) use self::store::StoreMetrics;

@@ -19,6 +19,7 @@ mod mailbox;
 pub mod member;
 pub mod membership;
 mod own_store;
+mod regions;
 mod report;
 mod request;
 mod space;
@@ -32,6 +33,7 @@ use std::time::Duration;
 use stator_archive::Scratch;
 use stator_catalog::Catalog;
 use stator_coordinator::archive::ArchiveSettings;
+use stator_coordinator::regions::RegionSettings;
 use stator_coordinator::transactions::TransactionSettings;
 use stator_coordinator::{Settings, Shared, leader_of};
 use stator_model::{NodeId, PartitionId, ReplicaId, STREAM_KEPT_MILLIS, StartNumber};
@@ -51,8 +53,10 @@ use self::threads::{Incoming, Outgoing, Parts, Picture, Threads};
 use crate::cli::Storage;
 use crate::manifests::Owners;
 use crate::metrics::{
-    ArchiveMetrics, Capacity, Metrics, NodeMetrics, ReplicaMetrics, Replicas, StatementPlans,
+    ArchiveMetrics, Capacity, Metrics, NodeMetrics, RegionMetrics, ReplicaMetrics, Replicas,
+    StatementPlans,
 };
+use crate::regions::Dialler;
 use crate::{clock, peer, random};
 
 pub(crate) use self::environment::PARTITIONS;
@@ -73,6 +77,7 @@ const SETTINGS: Settings = Settings {
     many_records: 1_000,
     archive: ArchiveSettings::SERVER,
     transactions: TransactionSettings::SERVER,
+    regions: RegionSettings::SERVER,
     shortest_export: SHORTEST_PERIOD,
 };
 /// The shortest period of an incremental export in `dev`: no test waits for 15 minutes.
@@ -116,6 +121,9 @@ pub struct Node {
     own_store: OnceLock<OwnStore>,
     scratch: Scratch,
     archive_metrics: ArchiveMetrics,
+    region_metrics: RegionMetrics,
+    /// Set if it has a port for regions.
+    dialler: OnceLock<Dialler>,
     /// `None`: it is a cluster by itself.
     others: Option<Arc<Others>>,
 }
@@ -227,6 +235,8 @@ impl Node {
         metrics.registry.register(Box::new(Replicas::new(look.clone())?))?;
         let archive_metrics =
             ArchiveMetrics::register(&metrics.registry, look.clone(), Arc::clone(&shared))?;
+        let region_metrics =
+            RegionMetrics::register(&metrics.registry, look.clone(), Arc::clone(&shared))?;
         let plans = StatementPlans::new(look.clone(), Arc::clone(&shared))?;
         metrics.registry.register(Box::new(plans))?;
         metrics.registry.register(Box::new(Capacity::new(look, shared.accounts.clone())?))?;
@@ -236,6 +246,8 @@ impl Node {
             own_store: OnceLock::new(),
             scratch,
             archive_metrics,
+            region_metrics,
+            dialler: OnceLock::new(),
             events,
             picture,
             engine,

@@ -45,6 +45,7 @@ pub(crate) use self::hello::is_name;
 pub use self::inbound::{Inbound, Message, PeerEvent};
 pub use self::lane::{Lane, LaneLimits, PerLane};
 pub use self::options::{Error, Identity, KnownNode, Limits, Options, Security};
+pub(crate) use self::tls::names_cluster;
 pub use self::tls::{Tls, TlsError, TlsFiles};
 
 use self::inbound::Intake;

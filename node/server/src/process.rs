@@ -163,6 +163,7 @@ fn dev(options: &Dev) -> Result<(), StartError> {
     if options.listen.is_localhost {
         around.port.add_localhost();
     }
+    let regions = cluster::region_port(options, 0)?;
     let workers = Workers::start(1)?;
     let (version, data) = (env!("CARGO_PKG_VERSION"), place(&options.storage()));
     tracing::info!(version, data, admin = %around.admin.address(), "starting");
@@ -191,6 +192,7 @@ fn dev(options: &Dev) -> Result<(), StartError> {
         let apart = workers.apart.handle().clone();
         let edge = Arc::new(Edge::new(service, &options.region, limits, metrics, apart));
         let [node] = &nodes;
+        regions.map(|port| port.open(node)).transpose().map_err(StartError::Threads)?;
         node.work_by_itself(node::OwnStore::of(options));
         tokio::spawn(async move { manifests.follow(&nodes).await });
         let signal = first_signal(&around.admin).map_err(StartError::Threads)?;

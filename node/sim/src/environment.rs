@@ -338,6 +338,15 @@ impl Environment for Surroundings {
         within(self, remaining, call.answer()).await.unwrap_or(Err(Lost::Unanswered))
     }
 
+    async fn ask_region(
+        &self,
+        _: &stator_model::RemoteCluster,
+        _: Bytes,
+        _: Duration,
+    ) -> Result<Bytes, String> {
+        Err("the world has one cluster".to_owned())
+    }
+
     fn own_store(&self) -> Option<Arc<ObjectStore>> {
         self.stores.as_ref().map(|stores| stores.declared(DEFAULT_STORE))
     }
@@ -384,6 +393,9 @@ impl Environment for Surroundings {
             }
             Noted::IndexFed(_)
             | Noted::Conflict
+            | Noted::Shipped(..)
+            | Noted::MemberMoved { .. }
+            | Noted::RegionTrouble { .. }
             | Noted::JobWaits { .. }
             | Noted::Split { .. }
             | Noted::IndexRebuilt { .. }

@@ -134,6 +134,7 @@ async fn serve(here: Arc<Surroundings>, from: NodeId, question: Question, bytes:
         Question::Catalog => serve::catalog(here).await,
         Question::Units => throughput::answer(here, from, &bytes),
         Question::Archive => archive::answer(here, &bytes).await,
+        Question::Regions => stator_coordinator::regions::answer_node(here, from, bytes).await,
         Question::Transactions => transactions::answer(here, &bytes).await,
         Question::Held => held::answer(here, &bytes),
         Question::Loads => loads::answer(here, &bytes),

@@ -27,6 +27,7 @@ const SETTINGS: Settings = Settings {
     many_records: 1,
     archive: ArchiveSettings::SERVER,
     transactions: TransactionSettings::SERVER,
+    regions: stator_coordinator::regions::RegionSettings::SERVER,
 };
 
 /// See the module. All nodes share it with the world.

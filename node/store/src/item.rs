@@ -13,7 +13,7 @@
 use std::fmt;
 
 use stator_model::binary::{self, Nobody};
-use stator_model::{Item, ItemSize, ItemView, Timestamp, ValueVisitor};
+use stator_model::{Item, ItemSize, ItemView, RegionId, Stamp, Timestamp, ValueVisitor};
 
 use crate::Value;
 use crate::record::{Malformed, Problem, Reader};
@@ -26,10 +26,6 @@ const VERSION: u8 = 1;
 
 /// Bytes before the attributes.
 pub const HEADER_BYTES: usize = 12;
-
-/// The region where a write was made first.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct RegionId(pub u16);
 
 /// Properties of a stored item. No bit has a meaning yet; bits that are set are kept.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -44,6 +40,18 @@ pub struct ItemHeader {
     pub origin: RegionId,
     /// Its properties.
     pub flags: ItemFlags,
+}
+
+impl ItemHeader {
+    /// That of a write with this stamp.
+    pub fn stamped(Stamp { at, region }: Stamp) -> Self {
+        Self { timestamp: at, origin: region, flags: ItemFlags::default() }
+    }
+
+    /// When and where the item was written last.
+    pub const fn stamp(self) -> Stamp {
+        Stamp { at: self.timestamp, region: self.origin }
+    }
 }
 
 /// The stored form of an item.

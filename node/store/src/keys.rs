@@ -15,6 +15,7 @@
 //! 8 job state          │ partition id │ name
 //! 9 catalog record     │ the catalog's own key
 //! 10 shard that ended  │ partition id │ when it started
+//! 11 tombstone         │ hash64 │ partition key │ sort key
 //! 12 intent            │ hash64 │ partition key │ sort key │ attempt, 16 bytes
 //! ```
 //!
@@ -58,7 +59,9 @@ pub enum KeyKind {
     CatalogRecord = 9,
     /// A shard of a stream that has ended.
     Shard = 10,
-    /// What a transaction holds of an item. 11 is reserved for tombstones.
+    /// What the delete of an item has left in a global table.
+    Tombstone = 11,
+    /// What a transaction holds of an item.
     Intent = 12,
 }
 
@@ -87,6 +90,8 @@ pub enum Key {
     CatalogRecord(Bytes),
     /// The shard that started then, and has ended.
     Shard(PartitionId, Timestamp),
+    /// What the delete of the item that lay here has left.
+    Tombstone(Location),
     /// What this attempt holds of the item that lies here.
     Intent(Location, AttemptId),
 }
@@ -142,6 +147,9 @@ impl Key {
             }
             kind if kind == KeyKind::CatalogRecord as u8 => {
                 Ok(Self::CatalogRecord(Bytes::copy_from_slice(reader.rest())))
+            }
+            kind if kind == KeyKind::Tombstone as u8 => {
+                Ok(Self::Tombstone(Location::from_bytes(Bytes::copy_from_slice(reader.rest()))))
             }
             kind if kind == KeyKind::Intent as u8 => {
                 intent(key).map(|(location, attempt)| Self::Intent(location, attempt))
@@ -252,9 +260,22 @@ pub fn expiry_entry(key: &[u8]) -> Result<(Expiry, Location), Malformed> {
         | Key::Cursor(..)
         | Key::JobState(..)
         | Key::CatalogRecord(_)
+        | Key::Tombstone(_)
         | Key::Intent(..)
         | Key::Shard(..) => Err(another(key)),
     }
+}
+
+/// The key of the tombstone of the item at `location`.
+pub fn tombstone_key(location: &Location) -> Vec<u8> {
+    behind(KeyKind::Tombstone, location.as_bytes())
+}
+
+/// The keys of the tombstones in a range: from the first to the second, which is outside.
+pub fn tombstone_bounds(range: &KeyRange) -> (Vec<u8>, Vec<u8>) {
+    let end = range.end.as_deref().map(|end| behind(KeyKind::Tombstone, end));
+    let end = end.unwrap_or_else(|| vec![KeyKind::Tombstone as u8 + 1]);
+    (behind(KeyKind::Tombstone, &range.start), end)
 }
 
 /// The key of what an attempt holds of the item at `location`.
@@ -325,6 +346,7 @@ pub fn timestamp_in(key: &[u8]) -> Result<Timestamp, Malformed> {
         | Key::ExpiryEntry(..)
         | Key::Cursor(..)
         | Key::JobState(..)
+        | Key::Tombstone(_)
         | Key::Intent(..)
         | Key::CatalogRecord(_) => Err(another(key)),
     }

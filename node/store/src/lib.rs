@@ -30,6 +30,7 @@ pub mod pass;
 pub mod record;
 pub mod shard;
 pub mod state;
+mod tombstone;
 pub mod value;
 
 pub use batch::Batch;
@@ -37,12 +38,13 @@ pub use change::ChangeRecord;
 pub use disk::{FjallEngine, Options, Persister, Usage};
 pub use engine::{Engine, Entries, FileSpan, Ingestion, KEYSPACES, Pressure, ReadView};
 pub use error::{Error, Result};
-pub use item::{ItemFlags, ItemHeader, RegionId, StoredItem};
+pub use item::{ItemFlags, ItemHeader, StoredItem};
 pub use memory::MemoryEngine;
 pub use own::own_entries;
 pub use pass::Pass;
 pub use record::Malformed;
 pub use state::{ConfState, IndexTotals, PartitionState};
+pub use tombstone::Tombstone;
 pub use value::Value;
 
 /// How many cases a property test runs: `base` times `STATOR_CASES`, the multiplier that all tests of

@@ -66,6 +66,7 @@ fn stretches(partition: PartitionId, range: &KeyRange) -> Vec<Stretch> {
         named(KeyKind::Cursor),
         named(KeyKind::JobState),
         named(KeyKind::Shard),
+        located(KeyKind::Tombstone),
         keys::intent_bounds(range),
     ]
 }

@@ -298,6 +298,7 @@ fn create(id: u8, name: &str, partitions: u32, deletion_protection: bool) -> Com
     definition.settings.deletion_protection = deletion_protection;
     Command::CreateTable(Box::new(NewTable {
         loading: None,
+        replication: None,
         id: TableId::from_bytes([id; 16]),
         name: name.to_owned(),
         definition,

@@ -21,7 +21,9 @@ impl Claim {
     /// If it has an owner that has to be asked instead.
     pub fn owner_of(&self, table: &TableDescription) -> Result<TableOwner, Refusal> {
         let (is_allowed, owner) = match self {
-            Self::Client => (!matches!(table.owner, TableOwner::Object(_)), table.owner.clone()),
+            Self::Client | Self::Region => {
+                (!matches!(table.owner, TableOwner::Object(_)), table.owner.clone())
+            }
             Self::Object { table: id, .. } if *id != table.id => {
                 return Err(Refusal::TableNotFound { name: table.name.clone() });
             }

@@ -6,7 +6,7 @@ use stator_model::scaling::{Dimension, ScalableTarget, Suspended};
 use stator_model::{Access, Billing, TableDescription, TableStatus, UnixMillis};
 
 use super::update::check_decrease;
-use super::{check_tags, in_use, indexes};
+use super::{check_tags, in_use, indexes, region};
 use crate::{
     Catalog, Change, Claim, Decision, FeatureLevel, IndexRefusal, Outcome, Refusal, ScalingCommand,
     ScalingRefusal, TargetUpdate,
@@ -28,7 +28,11 @@ impl Catalog {
             return Err(in_use(table));
         }
         let updated = Arc::new(match command {
-            ScalingCommand::Target(dimension, update) => with_target(table, dimension, update)?,
+            ScalingCommand::Target(dimension, update) => {
+                let mut updated = with_target(table, dimension, update)?;
+                region::note_changes(table, &mut updated, now);
+                updated
+            }
             ScalingCommand::Units { index, from, to } => {
                 with_units(table, index.as_deref(), (*from, *to), now)?
             }

@@ -216,6 +216,7 @@ pub(super) fn new_table(number: u8, partitions: u32) -> NewTable {
     let partition = KeyAttribute { name: "pk".to_owned(), key_type: KeyType::S };
     NewTable {
         loading: None,
+        replication: None,
         id: TableId::from_bytes([number; 16]),
         name: format!("table {number}"),
         definition: TableDefinition::new(KeySchema { partition, sort: None }),

@@ -1,5 +1,7 @@
 //! The record of a table: one flat message. Older versions of it are in [`older`].
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use stator_model::{
     DescriptionVersion, HashSecret, KeySchema, Stream, TableDescription, TableId, TableOwner,
@@ -13,6 +15,7 @@ mod archive;
 mod indexes;
 mod older;
 mod parts;
+mod replication;
 mod scaling;
 mod settings;
 
@@ -69,6 +72,8 @@ struct Table {
     archiving: Option<archive::Archiving>,
     #[prost(message, optional, tag = "18")]
     loading: Option<archive::Loading>,
+    #[prost(message, optional, tag = "19")]
+    replication: Option<replication::Replication>,
 }
 
 /// The record of a table in a cluster at this level.
@@ -114,6 +119,7 @@ fn message(table: &TableDescription) -> Table {
         }),
         archiving: table.archiving.map(Into::into),
         loading: table.loading.as_ref().map(Into::into),
+        replication: table.replication.as_deref().map(Into::into),
         owner: match &table.owner {
             TableOwner::Api => None,
             TableOwner::Object(object) => Some(parts::Owner { object: Some(object.clone()) }),
@@ -150,6 +156,7 @@ fn table(id: TableId, message: Table) -> Result<TableDescription, Error> {
     let local = message.local_indexes.into_iter().map(indexes::LocalIndex::index);
     let global = message.global_indexes.into_iter().map(indexes::GlobalIndex::index);
     let index_of = message.index_of.map(|id| array(KIND, "indexed table", &id)).transpose()?;
+    let replication = message.replication.map(|it| it.replication().ok_or(invalid("replicas")));
     Ok(TableDescription {
         id,
         name: message.name,
@@ -164,6 +171,7 @@ fn table(id: TableId, message: Table) -> Result<TableDescription, Error> {
         time_to_live: message.time_to_live.map(time_to_live).transpose()?,
         archiving: message.archiving.map(Into::into),
         loading: message.loading.map(|it| it.loading().ok_or(invalid("restore"))).transpose()?,
+        replication: replication.transpose()?.map(Arc::new),
         billing: parts::billing(message.provisioned),
         owner: match message.owner {
             None => TableOwner::Api,

@@ -131,19 +131,13 @@ impl Status {
         let problem = answers.iter().find_map(|it| it.problem.clone());
         let mut partitions: Vec<_> = answers.into_iter().flat_map(|it| it.partitions).collect();
         partitions.sort_by(|left, right| left.start.cmp(&right.start));
-        let mut covered = Some(Bytes::new());
-        for partition in &partitions {
-            covered = match covered {
-                Some(end) if partition.start <= end => partition.end.clone().map(|it| it.max(end)),
-                other => other,
-            };
-        }
         let all = || partitions.iter();
+        let is_all = KeyRange::cover_all(all().map(|it| (&it.start, it.end.as_ref())));
         let greatest = |field: fn(&Partition) -> u64| {
             Timestamp::from_bits(all().map(field).max().unwrap_or(0))
         };
         let last_gap = all().filter(|it| it.gap.is_some()).max_by_key(|it| it.opened);
-        let all = covered.is_none().then(|| Archived {
+        let all = is_all.then(|| Archived {
             highest: greatest(|it| it.highest),
             closed: Timestamp::from_bits(all().map(|it| it.highest).min().unwrap_or(0)),
             opened: greatest(|it| it.opened),

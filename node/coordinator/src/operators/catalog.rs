@@ -3,7 +3,8 @@
 use stator_admin::api::{Command, Failure, Lead, NodeState, Reason, Split};
 use stator_catalog::{
     Catalog, Command as CatalogCommand, FeatureLevel, Generation, IndexRefusal, NodeCommand,
-    NodeRefusal, NodeState as CatalogState, Refusal, ReplicaCommand, ReplicaRefusal, SplitRefusal,
+    NodeRefusal, NodeState as CatalogState, Refusal, RegionRefusal, ReplicaCommand, ReplicaRefusal,
+    SplitRefusal,
 };
 use stator_model::{Epoch, TableOwner};
 
@@ -108,6 +109,7 @@ pub(super) fn refused(refusal: &Refusal) -> Failure {
         Refusal::NotFormed => (Reason::Unavailable, ": wait for the nodes that are to form it"),
         Refusal::TableInUse { .. }
         | Refusal::TableNotFound { .. }
+        | Refusal::Region(RegionRefusal::Stale | RegionRefusal::UnderWay)
         | Refusal::Index(IndexRefusal::UnderWay) => (Reason::UnderWay, ": try again"),
         Refusal::NotOwner { owner: TableOwner::Api, .. } => {
             (Reason::Conflict, ": allow its adoption, or describe another table")
@@ -142,6 +144,7 @@ pub(super) fn refused(refusal: &Refusal) -> Failure {
         | Refusal::TooManyAccessKeys
         | Refusal::Archive(_)
         | Refusal::Job(_)
+        | Refusal::Region(_)
         | Refusal::NoPlace => (Reason::Conflict, ""),
     };
     Failure::new(reason, format!("{refusal}{advice}"))

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use stator_admin::api::{Command, DeclareTable, NewAccessKey, ReleaseTable, ScaleUnits, Split};
 
-use super::ArchiveOrder;
+use super::{ArchiveOrder, RegionOrder};
 
 /// See the module.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,6 +24,8 @@ pub enum Order {
     DeleteAccessKey(String),
     /// Something about object stores, backups or restores.
     Backups(ArchiveOrder),
+    /// Something about remote clusters, or the replicas of a table.
+    Regions(RegionOrder),
     /// Of a node: a partition is to be split at this border.
     SplitAt(Split, Vec<u8>),
     /// Of a node: the partition with this id need not wait for its parent any more.
@@ -47,6 +49,7 @@ impl fmt::Display for Order {
             Self::PutAccessKey(id, _) => write!(f, "access key {id:?} is to be accepted"),
             Self::DeleteAccessKey(id) => write!(f, "access key {id:?} is to be accepted no more"),
             Self::Backups(order) => order.fmt(f),
+            Self::Regions(order) => order.fmt(f),
             Self::SplitAt(split, _) => write!(f, "{split:?}"),
             Self::ReleaseChild(child) => write!(f, "partition {child} may feed global indexes"),
             Self::Archive(report) => write!(f, "{report:?}"),
@@ -63,6 +66,7 @@ impl Order {
             Self::DeclareTable(..)
                 | Self::ReleaseTable(..)
                 | Self::Backups(ArchiveOrder::PutStore(..))
+                | Self::Regions(RegionOrder::PutRemote(..) | RegionOrder::DeclareReplicas(..))
         )
     }
 

@@ -123,7 +123,8 @@ impl GetRecords {
         let next = (!changes.has_ended).then(|| {
             let before = self.input.iterator.clone();
             let after = match changes.changes.last() {
-                Some(last) => last.at,
+                Some(last) => last.at.max(changes.passed),
+                None if changes.passed > before.after => changes.passed,
                 // What comes is of now. A client that has all that there is misses nothing, however old that is.
                 None => before.after.max(Timestamp::ZERO.after(oldest(self.now))),
             };

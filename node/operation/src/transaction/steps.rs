@@ -63,6 +63,8 @@ impl Prepare {
         prepared: Timestamp,
     ) -> Result<(Intent, Written), ApiError> {
         let mut written = evaluation.reply?;
+        // In a global table a write counts even if it leaves the item as it is.
+        let found = found.filter(|_| self.action.description().global().is_none());
         let is_new = |item: &SharedItem| found.is_none_or(|it| !is_same_item(&**it, &**item));
         let kind = match evaluation.write {
             Some(ItemWrite::Put(item)) if is_new(&item) => IntentKind::Put(item),

@@ -1,7 +1,7 @@
 //! The body of UpdateTable, as it was read.
 
 use serde::de::MapAccess;
-use stator_protocol::{AnyList, JsonKind, Scope, Shape, read_members};
+use stator_protocol::{ApiError, JsonKind, Scope, Shape, read_members};
 
 use crate::billing::{OnDemandThroughput, Throughput, WarmThroughput};
 use crate::constraint::Violations;
@@ -10,6 +10,7 @@ use crate::options::Choice;
 use crate::settings::SettingsMembers;
 
 use super::indexes::IndexUpdateMember;
+use super::replicas::ReplicaUpdateMember;
 
 /// Parameters of the API that do not work here yet, whatever they say.
 const NOT_YET: &[&str] =
@@ -26,7 +27,7 @@ pub(super) struct Members {
     pub(super) settings: SettingsMembers,
     pub(super) stream: Option<StreamSpecification>,
     pub(super) index_updates: Option<Vec<IndexUpdateMember>>,
-    replica_updates: Option<AnyList>,
+    pub(super) replica_updates: Option<Vec<ReplicaUpdateMember>>,
     consistency: Option<String>,
     replication: Option<String>,
     present: Vec<&'static str>,
@@ -60,10 +61,6 @@ impl Shape for Members {
 impl Members {
     /// Notes the violations of what does not work here yet.
     pub(super) fn check_refused(&self, violations: &mut Violations) {
-        if self.replica_updates.is_some_and(|updates| updates.is_empty) {
-            let constraint = "have length greater than or equal to 1";
-            violations.add("[]", "replicaUpdates", constraint);
-        }
         let consistency = self.consistency.as_deref();
         let _: Option<Consistency> = violations.choice("multiRegionConsistency", consistency);
         let path = "globalTableSettingsReplicationMode";
@@ -74,10 +71,22 @@ impl Members {
     pub(super) fn refused(&self) -> Vec<&'static str> {
         let mut refused = self.present.clone();
         let mut refuse = |name, is_refused: bool| refused.extend(is_refused.then_some(name));
-        refuse("ReplicaUpdates", self.replica_updates.is_some());
-        refuse("MultiRegionConsistency", self.consistency.is_some());
         refuse("GlobalTableSettingsReplicationMode", self.replication.is_some());
         refused
+    }
+
+    /// Checks `MultiRegionConsistency`, which means something only to a new replica.
+    pub(super) fn check_consistency(&self, makes_replica: bool) -> Result<(), ApiError> {
+        match self.consistency.as_deref() {
+            Some("STRONG") => Err(ApiError::validation(
+                "MultiRegionConsistency STRONG is not supported: replicas in other regions are \
+                 eventually consistent",
+            )),
+            Some(_) if !makes_replica => Err(ApiError::validation(
+                "MultiRegionConsistency can only be specified with a Create action in ReplicaUpdates",
+            )),
+            Some(_) | None => Ok(()),
+        }
     }
 }
 

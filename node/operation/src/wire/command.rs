@@ -13,6 +13,7 @@ use stator_model::{
     binary,
 };
 
+use super::merge::MergeMessage;
 use super::transaction::{FinishMessage, PrepareMessage, RowMessage};
 use super::{Error, table_id};
 use crate::condition::Precondition;
@@ -47,7 +48,7 @@ pub(super) struct WriteMessage {
     /// Whether the client wants to see the item for which the condition does not hold.
     #[prost(bool, tag = "8")]
     shows_item: bool,
-    #[prost(oneof = "Kind", tags = "9, 10, 11, 12, 13, 14, 15")]
+    #[prost(oneof = "Kind", tags = "9, 10, 11, 12, 13, 14, 15, 17")]
     kind: Option<Kind>,
     /// The command is an action of a transaction, and is prepared.
     #[prost(message, optional, tag = "16")]
@@ -70,6 +71,8 @@ enum Kind {
     Finish(FinishMessage),
     #[prost(message, boxed, tag = "15")]
     Row(Box<RowMessage>),
+    #[prost(message, tag = "17")]
+    Merge(MergeMessage),
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -130,6 +133,7 @@ pub(super) fn message(command: &ItemCommand) -> WriteMessage {
         }
         ItemCommand::Finish(finish) => Kind::Finish(finish.into()),
         ItemCommand::Row(row) => Kind::Row(Box::new(row.as_ref().into())),
+        ItemCommand::Merge(merge) => Kind::Merge(merge.into()),
         ItemCommand::Put(put) => Kind::Put(PutMessage {
             item: put.item.bytes().clone(),
             return_old: put.return_old,
@@ -205,6 +209,7 @@ pub(super) fn command(message: WriteMessage, catalog: &Catalog) -> Result<ItemCo
         Kind::Delete(delete) => ItemCommand::Delete(parts.delete(&delete, table)?),
         Kind::Check(check) => ItemCommand::Check(parts.delete(&check, table)?),
         Kind::Finish(finish) => finish.command(table)?,
+        Kind::Merge(merge) => merge.command(table)?,
         Kind::Row(_) => return Err(Error::Field("kind")),
         Kind::Expire(ExpireMessage { location, entry }) => {
             let location = location_of(&location, table)?;
@@ -355,7 +360,7 @@ impl ItemCommand {
             Self::Update(update) => Some(&update.precondition),
             Self::Delete(it) | Self::Check(it) => Some(&it.precondition),
             Self::Prepare(prepare) => prepare.action().precondition(),
-            Self::Expire(_) | Self::Finish(_) | Self::Row(_) => None,
+            Self::Expire(_) | Self::Finish(_) | Self::Row(_) | Self::Merge(_) => None,
         }
     }
 
@@ -375,7 +380,7 @@ impl ItemCommand {
             Self::Update(update) => update.return_values != ReturnValues::None,
             Self::Delete(delete) => delete.return_old,
             Self::Expire(_) | Self::Row(_) => true,
-            Self::Check(_) | Self::Prepare(_) | Self::Finish(_) => false,
+            Self::Check(_) | Self::Prepare(_) | Self::Finish(_) | Self::Merge(_) => false,
         }
     }
 }

@@ -143,9 +143,17 @@ impl ControlRequest {
     /// # Errors
     /// If the bytes are no request, or ask for what does not change tables.
     pub fn decode(bytes: Bytes) -> Result<Self, Error> {
+        let request = Self::decode_any(bytes)?;
+        request.operation.changes_tables().then_some(request).ok_or(Error::Field("operation"))
+    }
+
+    /// The same of any operation, as another region forwards it.
+    ///
+    /// # Errors
+    /// If the bytes are no request.
+    pub fn decode_any(bytes: Bytes) -> Result<Self, Error> {
         let message: RequestMessage = open(bytes)?;
-        let mut known = OPERATIONS.iter().filter(|spec| spec.operation.changes_tables());
-        let spec = known.find(|spec| spec.label() == message.operation);
+        let spec = OPERATIONS.iter().find(|spec| spec.label() == message.operation);
         Ok(Self {
             remaining: Duration::from_micros(message.remaining_micros).min(LONGEST),
             operation: spec.ok_or(Error::Field("operation"))?.operation,

@@ -106,6 +106,8 @@ struct ChangesMessage {
     has_ended: bool,
     #[prost(bool, tag = "4")]
     is_trimmed: bool,
+    #[prost(fixed64, tag = "5")]
+    passed: u64,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -280,8 +282,8 @@ fn changes_message(changes: Option<&Changes>) -> ChangesMessage {
         by_service: change.by_service,
     };
     let all = changes.changes.iter().map(message).collect();
-    let Changes { has_ended, is_trimmed, .. } = *changes;
-    ChangesMessage { is_there: true, changes: all, has_ended, is_trimmed }
+    let Changes { has_ended, is_trimmed, passed, .. } = *changes;
+    ChangesMessage { is_there: true, changes: all, has_ended, is_trimmed, passed: passed.bits() }
 }
 
 fn changes(message: ChangesMessage, walk: &ChangeWalk) -> Result<Option<Changes>, Error> {
@@ -302,7 +304,12 @@ fn changes(message: ChangesMessage, walk: &ChangeWalk) -> Result<Option<Changes>
         changes.push(change);
     }
     let (has_ended, is_trimmed) = (message.has_ended, message.is_trimmed);
-    Ok(message.is_there.then_some(Changes { changes, has_ended, is_trimmed }))
+    Ok(message.is_there.then_some(Changes {
+        changes,
+        has_ended,
+        is_trimmed,
+        passed: Timestamp::from_bits(message.passed),
+    }))
 }
 
 fn rows_message(rows: &Rows) -> RowsMessage {

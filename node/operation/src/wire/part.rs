@@ -4,7 +4,8 @@ use bytes::Bytes;
 use prost::Message;
 use stator_catalog::Catalog;
 use stator_model::{
-    KeyRange, LocalIndexId, Location, LogIndex, PartitionId, TableDescription, Timestamp,
+    KeyRange, LocalIndexId, Location, LogIndex, PartitionId, RegionId, Stamp, TableDescription,
+    Timestamp,
 };
 
 use super::{Error, table_id};
@@ -58,23 +59,31 @@ pub(super) struct VersionMessage {
     /// The index of its log; else the raw stamp.
     #[prost(fixed64, tag = "2")]
     number: u64,
+    /// The region of the stamp.
+    #[prost(uint32, tag = "3")]
+    region: u32,
 }
 
 impl From<Version> for VersionMessage {
     fn from(version: Version) -> Self {
         match version {
-            Version::Written(stamp) => Self { partition: None, number: stamp.bits() },
+            Version::Written(Stamp { at, region }) => {
+                Self { partition: None, number: at.bits(), region: region.0.into() }
+            }
             Version::Missing(partition, index) => {
-                Self { partition: Some(partition.get()), number: index.get() }
+                Self { partition: Some(partition.get()), number: index.get(), region: 0 }
             }
         }
     }
 }
 
 impl From<VersionMessage> for Version {
-    fn from(VersionMessage { partition, number }: VersionMessage) -> Self {
+    fn from(VersionMessage { partition, number, region }: VersionMessage) -> Self {
         match partition {
-            None => Self::Written(Timestamp::from_bits(number)),
+            None => {
+                let region = RegionId(u16::try_from(region).unwrap_or(u16::MAX));
+                Self::Written(Stamp { at: Timestamp::from_bits(number), region })
+            }
             Some(partition) => Self::Missing(PartitionId::new(partition), LogIndex::new(number)),
         }
     }

@@ -450,7 +450,12 @@ fn what_was_found_fits_the_part() {
     };
     let found = |all: &[u64]| {
         let changes = all.iter().map(|at| change(*at)).collect();
-        PartContent::Changes(Some(Changes { changes, has_ended: true, is_trimmed: false }))
+        PartContent::Changes(Some(Changes {
+            changes,
+            has_ended: true,
+            is_trimmed: false,
+            passed: Timestamp::ZERO,
+        }))
     };
     assert_eq!(decode(found(&[6, 7]), &changes), Ok(2));
     assert_eq!(decode(PartContent::Changes(None), &changes), Ok(0));

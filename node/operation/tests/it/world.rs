@@ -322,6 +322,7 @@ impl World {
         let item = self.items.get(&at).cloned();
         let timestamp = Timestamp::ZERO.after(self.now);
         let evaluation = command.evaluate(Current {
+            last_write: None,
             preview: command.preview(item.clone()),
             item: item.clone(),
             intent: self.intents.remove(&at),

@@ -182,6 +182,8 @@ impl CatalogMachine {
             | Change::RemoveObjectStore(_)
             | Change::PutBackup(_)
             | Change::RemoveBackup(_)
+            | Change::PutRemoteCluster(_)
+            | Change::RemoveRemoteCluster(_)
             | Change::PutJob(_)
             | Change::RemoveJob(_) => return,
         };

@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use stator_model::{PartitionId, Shard, SharedItem, Timestamp, UnixMillis, is_same_item, planted};
 use stator_operation::Recording;
-use stator_store::change::Transactions;
+use stator_store::change::{Regions, Transactions};
 use stator_store::state::OpenShard;
 use stator_store::{change, keys, shard};
 
@@ -77,10 +77,19 @@ pub(super) fn begin_shard(
     });
 }
 
-/// Records a write, unless it leaves the item as it was. Returns the bytes of the record.
+/// Whether a write leaves its item as it was.
+pub(super) fn is_unchanged(before: Option<&SharedItem>, after: Option<&SharedItem>) -> bool {
+    match (before, after) {
+        (Some(before), Some(after)) => is_same_item(before.as_ref(), after.as_ref()),
+        (None, None) => true,
+        (Some(_), None) | (None, Some(_)) => false,
+    }
+}
+
+/// Records a write, unless it leaves the item as it was and no other region needs it. Returns the bytes of the record.
 pub(super) fn record(
     (partition, at): (PartitionId, Timestamp),
-    (recording, transactions): (Recording<'_>, Transactions),
+    (recording, transactions, regions): (Recording<'_>, Transactions, Regions),
     (before, after): (Option<&SharedItem>, Option<&SharedItem>),
     open: &mut Option<OpenShard>,
     writes: &mut WriteSet,
@@ -88,19 +97,18 @@ pub(super) fn record(
     if open.is_none() && !recording.is_for_indexes() && !recording.is_for_archive() {
         return 0;
     }
-    let is_same = match (before, after) {
-        (Some(before), Some(after)) => is_same_item(before.as_ref(), after.as_ref()),
-        (None, None) => true,
-        (Some(_), None) | (None, Some(_)) => false,
-    };
-    if is_same {
+    if !regions.is_unchanged && is_unchanged(before, after) {
         return 0;
     }
     let old = before.map(|item| recording.before(item.as_ref()));
     let new = after.map(|item| recording.after(item.as_ref()));
     let views = (old.as_ref().map(|it| it.view()), new.as_ref().map(|it| it.view()));
-    let value =
-        Bytes::from(change::encode(recording.is_by_service(), transactions, views.0, views.1));
+    let value = Bytes::from(change::encode(
+        recording.is_by_service(),
+        (transactions, regions),
+        views.0,
+        views.1,
+    ));
     let bytes = value.len() as u64;
     if let Some(open) = open {
         open.bytes += bytes;

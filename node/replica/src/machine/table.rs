@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 use stator_model::{
-    DescriptionVersion, Epoch, ItemSize, ItemView, KeyRange, LogIndex, NodeId, PartitionId,
-    SharedItem, TableDescription, TableId, Timestamp, UnixMillis, planted,
+    DescriptionVersion, Epoch, ItemSize, ItemView, KeyRange, LastWrite, LogIndex, NodeId,
+    PartitionId, SharedItem, Stamp, TableDescription, TableId, Timestamp, UnixMillis, planted,
 };
 use stator_operation::expire_item::ExpiryWrites;
 use stator_operation::feed::EntryChange;
 use stator_operation::{Current, EntryWrite, ItemCommand, ItemWrite, LocalWrites};
-use stator_store::change::Transactions;
+use stator_store::change::{Regions, Transactions};
 use stator_store::item::{self, ItemHeader};
 use stator_store::state::{IndexTotals, OpenShard, PartitionState};
 use stator_store::{collection, cursor, keys};
@@ -28,6 +28,7 @@ use crate::overlay::{Overlay, Seen};
 use crate::split::SplitRequest;
 
 mod intents;
+mod regions;
 mod split;
 
 /// Upkeep that waits, at most. What is refused is found again.
@@ -59,12 +60,15 @@ pub(crate) struct Configuration {
     pub(crate) version: DescriptionVersion,
     /// The label of the stream that is enabled.
     pub(crate) stream: Option<UnixMillis>,
+    /// All later writes get timestamps after this one.
+    pub(crate) floor: Timestamp,
 }
 
 impl Configuration {
     /// What partitions of this table have to know.
     pub(crate) fn of(table: &TableDescription) -> Self {
-        Self { version: table.version, stream: table.stream().map(|stream| stream.enabled) }
+        let floor = table.replication.as_ref().map_or(Timestamp::ZERO, |it| it.floor);
+        Self { version: table.version, stream: table.stream().map(|stream| stream.enabled), floor }
     }
 }
 
@@ -82,6 +86,8 @@ struct Leading {
     /// Sizes of item collections, in a table with local indexes; in one that holds the entries of a global index, up to when each source
     /// is applied.
     collections: Overlay<u64>,
+    /// The last writes of items, by their keys, in a global table.
+    last_writes: Overlay<LastWrite>,
     totals: Totals,
     /// As they are once everything proposed is applied.
     intents: Intents,
@@ -107,6 +113,7 @@ struct Totals {
 pub(super) struct Staged {
     items: BTreeMap<Bytes, Option<SharedItem>>,
     collections: BTreeMap<Bytes, u64>,
+    last_writes: BTreeMap<Bytes, LastWrite>,
     totals: Totals,
     intents: Intents,
     /// Bytes of changes that global indexes have to apply.
@@ -149,6 +156,8 @@ impl TableMachine {
         {
             leading.version = state.description_version;
             leading.is_configuring = false;
+            // IMPORTANT: the table may not have been global until now.
+            leading.last_writes = Overlay::new(state.applied);
         }
     }
 
@@ -192,6 +201,7 @@ impl TableMachine {
             range: state.range.clone(),
             overlay: Overlay::new(state.applied),
             collections: Overlay::new(state.applied),
+            last_writes: Overlay::new(state.applied),
             totals: Totals {
                 items: state.items,
                 bytes: state.bytes,
@@ -229,6 +239,7 @@ impl TableMachine {
         let mut staged = Staged {
             items: BTreeMap::new(),
             collections: BTreeMap::new(),
+            last_writes: BTreeMap::new(),
             totals: leading.totals.clone(),
             intents: leading.intents.clone(),
             recorded: 0,
@@ -240,6 +251,7 @@ impl TableMachine {
         if let Some(wanted) = self.wanted.take().filter(|wanted| wanted.version > leading.version) {
             writes.configure(wanted.version);
             staged.configures = true;
+            staged.totals.highest = staged.totals.highest.max(wanted.floor);
             if wanted.stream != leading.totals.shard.map(|open| open.shard.stream) {
                 staged.begin_shard(self.partition, wanted.stream, now, &mut writes);
             }
@@ -262,7 +274,8 @@ impl TableMachine {
             if is_valid(&upkeep) {
                 staged.closes |= upkeep.closes > staged.totals.highest;
                 staged.totals.highest = staged.totals.highest.max(upkeep.closes);
-                writes.effects.extend(upkeep.effects);
+                let effects = upkeep.effects.into_iter();
+                writes.effects.extend(effects.filter(|it| leading.still_holds(it, upkeep.found)));
             }
         }
         let is_full = |open: OpenShard| self.limits.shards.are_reached(&open, now);
@@ -302,6 +315,9 @@ impl TableMachine {
             for (key, bytes) in staged.collections {
                 leading.collections.insert(index, key, bytes, size_of::<u64>());
             }
+            for (key, write) in staged.last_writes {
+                leading.last_writes.insert(index, key, write, size_of::<LastWrite>());
+            }
         }
     }
 
@@ -309,6 +325,7 @@ impl TableMachine {
         if let Some(leading) = &mut self.leading {
             leading.overlay.applied(index);
             leading.collections.applied(index);
+            leading.last_writes.applied(index);
         }
     }
 }
@@ -375,13 +392,24 @@ impl Leading {
         let recording =
             command.recording().filter(|_| !planted!(RecordedOnce) || writes.effects.is_empty());
         let recording = recording.filter(|_| !planted!(FinishNotRecorded) || commit.is_none());
-        let found = recording.as_ref().and(match planted!(RecordedByStore) {
+        let last_write = current.last_write;
+        let mut found = recording.as_ref().and(match planted!(RecordedByStore) {
             true => prefetched.item,
             false => current.item.clone(),
         });
         let evaluation = command.evaluate(current);
         if let Some(write) = evaluation.write {
-            let stamp = commit.map_or(timestamp, |commit| commit.at);
+            let mut stamp = Stamp::here(commit.map_or(timestamp, |commit| commit.at));
+            let mut regions = Regions::default();
+            if command.description().global().is_some() {
+                let write = regions::GlobalWrite {
+                    command: &command,
+                    write: &write,
+                    timestamp,
+                    last_write,
+                };
+                (stamp, regions) = write.stage(stamp, &mut found, staged, writes);
+            }
             let after = stage(write, stamp, key.clone(), staged, writes);
             if let Some(recording) = recording {
                 let left = staged.items.get(&key).and_then(Option::as_ref);
@@ -389,7 +417,13 @@ impl Leading {
                 let images = (found.as_ref(), left);
                 let transactions =
                     Transactions { oldest_intent: staged.intents.oldest_write(), commit };
-                let bytes = changes::record(place, (recording, transactions), images, open, writes);
+                let bytes = changes::record(
+                    place,
+                    (recording, transactions, regions),
+                    images,
+                    open,
+                    writes,
+                );
                 staged.recorded += if recording.is_for_indexes() { bytes } else { 0 };
             }
             staged.totals.count(before, after);
@@ -458,7 +492,7 @@ impl Leading {
                 };
                 let before = before.map(|entry| u64::from(entry.size().0));
                 let write = change.entry.map_or(ItemWrite::Delete, |entry| ItemWrite::Put(entry));
-                let after = stage(write, timestamp, key, staged, writes);
+                let after = stage(write, Stamp::here(timestamp), key, staged, writes);
                 staged.totals.count(before, after);
             }
         }
@@ -486,7 +520,7 @@ impl Leading {
             return Err(NotDone::NotHere);
         }
         // Above all before it, whatever the clock shows: a write never waits for one that went back.
-        let timestamp = staged.totals.highest.after(now);
+        let mut timestamp = staged.totals.highest.after(now);
         let prefetched = &request.prefetched;
         let found = look_up(key, &staged.items, &self.overlay, prefetched.applied)?;
         let found = found.filter(|_| !planted!(UnderWayIgnored));
@@ -500,11 +534,29 @@ impl Leading {
                 found.unwrap_or(prefetched.collection_bytes)
             }
         };
+        let mut last_write = None;
+        if command.reads_stamp() {
+            let found = look_up(key, &staged.last_writes, &self.last_writes, prefetched.applied)?;
+            last_write = found.filter(|_| !planted!(MergedByStore)).or(prefetched.last_write);
+            // IMPORTANT: above the stamp that comes, so that later writes win without a look.
+            if let ItemCommand::Merge(merge) = &**command {
+                timestamp = timestamp.max(merge.write.stamp.at.after(now));
+            }
+        }
         let late =
             if command.is_by_service() { &self.late.for_service } else { &self.late.for_clients };
         let late_indexes = late.clone();
         let (preview, intent) = (None, None);
-        Ok(Current { item, preview, collection_bytes, late_indexes, intent, timestamp, now })
+        Ok(Current {
+            item,
+            preview,
+            collection_bytes,
+            late_indexes,
+            intent,
+            last_write,
+            timestamp,
+            now,
+        })
     }
 }
 
@@ -584,7 +636,7 @@ impl From<&IndexTotals> for IndexCount {
 /// Stages a write; returns the bytes of the item that it leaves.
 fn stage(
     write: ItemWrite,
-    timestamp: Timestamp,
+    stamp: Stamp,
     key: Bytes,
     staged: &mut Staged,
     writes: &mut WriteSet,
@@ -596,7 +648,7 @@ fn stage(
             None
         }
         ItemWrite::Put(item) => {
-            let header = ItemHeader { timestamp, ..ItemHeader::default() };
+            let header = ItemHeader::stamped(stamp);
             let after = u64::from(item.size().0);
             writes.push(key.clone(), Some(item::encode(item.as_ref(), header).into()));
             staged.items.insert(key, Some(item));

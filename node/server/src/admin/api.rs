@@ -23,6 +23,7 @@ use super::Health;
 use crate::node::Node;
 
 mod archive;
+mod regions;
 
 /// The most bytes of a command.
 const BODY_BYTES: usize = 16 * 1024;
@@ -51,6 +52,7 @@ pub(super) fn router(link: NodeLink, health: &Arc<Health>, resets: bool) -> Rout
         .route("/v1/access-keys/{id}", put(put_access_key).delete(delete_access_key))
         .route("/v1/items", if resets { delete(reset) } else { delete(no_reset) })
         .merge(archive::router())
+        .merge(regions::router())
         .with_state(link)
 }
 

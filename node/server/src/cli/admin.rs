@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 use stator_admin::api::{Id, Throughput};
 use stator_model::PartitionId;
 
-use super::{ArchiveCommand, BackupCommand, RestoreCommand, StoreCommand};
+use super::{ArchiveCommand, BackupCommand, RegionCommand, RestoreCommand, StoreCommand};
 
 pub(super) const EXAMPLES: &str = "\
 Nodes are named as their configuration has it, or by id (n...).
@@ -139,6 +139,17 @@ pub enum AdminCommand {
     /// Check the archive in an object store
     #[command(subcommand)]
     Archive(ArchiveCommand),
+    /// List, trust and forget the clusters of other regions
+    #[command(subcommand)]
+    Region(RegionCommand),
+    /// Show the replicas of a table in all regions, and how far behind they are
+    Replicas {
+        /// The table
+        table: String,
+        /// Take the replica of this region out first. It keeps its table, as a table of one region
+        #[arg(long, value_name = "REGION")]
+        detach: Option<String>,
+    },
 }
 
 /// The commands about access keys.

@@ -110,6 +110,7 @@ impl Config {
         let (listen, advertise) = (&self.listen, &self.advertise);
         // Clients sign what they send, so theirs may be anywhere.
         let ports = [("listen.peer", listen.peer), ("listen.admin", listen.admin)];
+        let ports = ports.into_iter().chain(listen.regions.map(|port| ("listen.regions", port)));
         let is_exposed = |port: SocketAddr| self.tls.is_none() && !port.ip().is_loopback();
         if let Some((field, port)) = ports.into_iter().find(|(_, port)| is_exposed(*port)) {
             return Err(at(field, Problem::Exposed(port)));

@@ -56,7 +56,12 @@ fn a_good_document_is_read() {
             pool: "fast".to_owned(),
         },
         data: Storage::Directory("/var/lib/stator".into()),
-        listen: Listen { client: local(8000), peer: local(7000), admin: local(9000) },
+        listen: Listen {
+            client: local(8000),
+            peer: local(7000),
+            admin: local(9000),
+            regions: None,
+        },
         advertise: Advertise {
             client: Some("node-0.nodes:8000".to_owned()),
             peer: Some("node-0.nodes:7000".to_owned()),

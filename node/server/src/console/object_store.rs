@@ -91,7 +91,7 @@ fn key_ring(folder: &Path) -> Result<BTreeMap<String, SecretKey>, Error> {
     if keys.is_empty() { Err(failed(io::Error::other("it has no key"))) } else { Ok(keys) }
 }
 
-fn read(path: &Path) -> Result<String, Error> {
+pub(super) fn read(path: &Path) -> Result<String, Error> {
     let mut text = String::new();
     let read = File::open(path).and_then(|file| file.take(FILE_BYTES).read_to_string(&mut text));
     read.map_err(|source| Error::File { path: path.to_owned(), source })?;

@@ -177,6 +177,9 @@ impl<S: Service> Edge<S> {
             _ if !body.is_empty() && !is_json(body) => return Err(ApiError::unparsable()),
             (Err(error), _) | (Ok(_), Err(error)) => return Err(error),
         };
+        if let Some(remote) = self.service.remote_cluster(|| signed_for(&head.headers)) {
+            return Box::pin(self.service.forward(&remote, Sent::new(operation, body))).await;
+        }
         let is_large = body.len() > LARGE;
         let bytes = body.clone();
         let parse = move || stator_operation::Request::parse(operation, &bytes);
@@ -245,13 +248,21 @@ struct Received<'a> {
 
 /// Whose request it is, as far as it says so.
 fn client(headers: &HeaderMap) -> Client {
+    credential(headers).and_then(|mut parts| parts.next()).map(Client::from).unwrap_or_default()
+}
+
+/// The region that a request is signed for.
+fn signed_for(headers: &HeaderMap) -> Option<&str> {
+    credential(headers)?.nth(2)
+}
+
+/// The parts of its credential: key, date, region, and what follows.
+fn credential(headers: &HeaderMap) -> Option<impl Iterator<Item = &str>> {
+    let text = single(headers, AUTHORIZATION)?;
     // To search for one character costs a fraction of a search for a word.
-    let key = |text: &str| {
-        let mut sides = text.match_indices('=').map(|(at, _)| text.split_at(at));
-        let (_, value) = sides.find(|(before, _)| before.ends_with("Credential"))?;
-        Some(Client::from(value.strip_prefix('=')?.split('/').next()?))
-    };
-    single(headers, AUTHORIZATION).and_then(key).unwrap_or_default()
+    let mut sides = text.match_indices('=').map(|(at, _)| text.split_at(at));
+    let (_, value) = sides.find(|(before, _)| before.ends_with("Credential"))?;
+    Some(value.strip_prefix('=')?.split('/'))
 }
 
 /// Which try of its call a request is, if its SDK says.

@@ -15,7 +15,7 @@ use stator_catalog::forming::Report;
 use stator_catalog::{Command, NodeCommand, NodeOutcome, Outcome, Refusal};
 use stator_coordinator::tables::propose;
 use stator_coordinator::{
-    DEADLINE, Question, archive, held, loads, operators, serve, throughput, transactions,
+    DEADLINE, Question, archive, held, loads, operators, regions, serve, throughput, transactions,
 };
 use stator_model::NodeId;
 use stator_operation::read::{Part, Place};
@@ -137,6 +137,7 @@ impl Answering {
             Question::Units => throughput::answer(&*self.node, from, &bytes),
             Question::Archive => archive::answer(&*self.node, &bytes).await,
             Question::Transactions => transactions::answer(&*self.node, &bytes).await,
+            Question::Regions => regions::answer_node(&*self.node, from, bytes).await,
             Question::Held => held::answer(&*self.node, &bytes),
             Question::Loads => loads::answer(&*self.node, &bytes),
             Question::Feed => serve::feed(&*self.node, from, bytes).await.encode(),

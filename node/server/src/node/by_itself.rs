@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{io, thread};
 
 use stator_coordinator::{
-    Environment as _, archive, expiry, indexes, splits, transactions, transfer, upkeep,
+    Environment as _, archive, expiry, indexes, regions, splits, transactions, transfer, upkeep,
 };
 use stator_model::{PartitionId, TableId};
 use tokio::runtime::Builder;
@@ -39,10 +39,11 @@ impl Node {
         }
     }
 
-    /// Sees to it that each index is fed and each split is carried out.
+    /// Sees to it that each index is fed, each split is carried out, and other regions get what they need.
     async fn follow_picture(self: Arc<Self>) {
         let mut feeds: HashMap<(PartitionId, TableId), JoinHandle<()>> = HashMap::new();
         let mut splits: HashMap<PartitionId, JoinHandle<()>> = HashMap::new();
+        let mut global: BTreeMap<regions::Work, JoinHandle<()>> = BTreeMap::new();
         loop {
             feeds.retain(|_, task| !task.is_finished());
             for (handle, index) in self.view(indexes::to_feed) {
@@ -56,6 +57,13 @@ impl Node {
                 splits.entry(handle.partition()).or_insert_with(|| {
                     let node = Arc::clone(&self);
                     tokio::spawn(async move { splits::carry_out(&*node, handle).await })
+                });
+            }
+            global.retain(|_, task| !task.is_finished());
+            for work in self.view(regions::to_do) {
+                global.entry(work).or_insert_with(|| {
+                    let node = Arc::clone(&self);
+                    tokio::spawn(async move { regions::run(&*node, work).await })
                 });
             }
             self.changed(LOOK_EVERY).await;

@@ -13,7 +13,7 @@ use stator_coordinator::Question;
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 10;
 
-const QUESTIONS: [Question; 13] = [
+const QUESTIONS: [Question; 14] = [
     Question::Write,
     Question::Read,
     Question::Control,
@@ -27,6 +27,7 @@ const QUESTIONS: [Question; 13] = [
     Question::Units,
     Question::Archive,
     Question::Transactions,
+    Question::Regions,
 ];
 
 const fn code(question: Question) -> u8 {
@@ -44,6 +45,7 @@ const fn code(question: Question) -> u8 {
         Question::Units => 11,
         Question::Archive => 12,
         Question::Transactions => 13,
+        Question::Regions => 14,
     }
 }
 

@@ -8,13 +8,14 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use stator_archive::{Bucket, BucketError, Scratch};
 use stator_coordinator::{Environment, Lost, Noted, Question, Settings, Shared};
-use stator_model::{NodeId, ObjectStore, PartitionId, StartNumber, UnixMillis};
+use stator_model::{NodeId, ObjectStore, PartitionId, RemoteCluster, StartNumber, UnixMillis};
 use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
 use stator_replica::{Event, Published};
 use stator_store::Engine;
 
 use super::{Node, threads};
+use crate::regions::Kind;
 use crate::{clock, random};
 
 /// With how many partitions a table begins: one serves a node on its own, and more follow by splits.
@@ -123,6 +124,15 @@ impl Environment for Node {
         }
     }
 
+    async fn ask_region(
+        &self,
+        remote: &RemoteCluster,
+        bytes: Bytes,
+        limit: Duration,
+    ) -> Result<Bytes, String> {
+        self.dial(remote, (Kind::Tables, &bytes), limit).await
+    }
+
     fn own_store(&self) -> Option<Arc<ObjectStore>> {
         self.own_store.get()?.declared()
     }
@@ -216,6 +226,16 @@ impl Environment for Node {
                     "an export or import waits: it is tried again for a day"
                 );
             }
+            Noted::Shipped(writes, after) => self.region_metrics.shipped(writes, after),
+            Noted::MemberMoved { table, region, phase } => {
+                tracing::info!(
+                    table,
+                    region,
+                    ?phase,
+                    "a replica of a global table has come further"
+                );
+            }
+            Noted::RegionTrouble { table, region, what } => tracing::warn!(table, region, "{what}"),
             Noted::Misunderstood { from, what, error } => {
                 tracing::error!(node = %from, error, "{what} of a peer is not understood");
             }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use stator_catalog::AccessKey;
 use stator_coordinator::{items, tables};
+use stator_model::RemoteCluster;
 use stator_operation::{Reply, Request};
 use stator_protocol::ApiError;
 
@@ -26,6 +27,18 @@ impl Service for Node {
             | Request::BackupLook(_) => Box::pin(tables::look_at(self, request)).await,
         };
         result.map_err(|error| error.with_arns(|resource| self.service.arn(resource)))
+    }
+
+    fn remote_cluster<'a>(
+        &self,
+        region: impl FnOnce() -> Option<&'a str>,
+    ) -> Option<Arc<RemoteCluster>> {
+        let catalog = &self.picture.load().catalog;
+        catalog.has_remote_clusters().then(|| catalog.remote_cluster(region()?).cloned())?
+    }
+
+    async fn forward(&self, remote: &RemoteCluster, sent: Sent<'_>) -> Result<Vec<u8>, ApiError> {
+        self.forward_to(remote, sent).await
     }
 
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>> {

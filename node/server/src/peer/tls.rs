@@ -107,6 +107,23 @@ fn uri_of(cluster: &[u8; 16]) -> String {
     uri(cluster, "")
 }
 
+/// Whether the other end of a stream has shown a certificate that names this cluster.
+pub(crate) fn names_cluster(shown: Option<&[CertificateDer<'_>]>, cluster: &[u8; 16]) -> bool {
+    let names = shown.and_then(|all| all.first()).map(uris).unwrap_or_default();
+    names.iter().any(|name| name.starts_with(&uri_of(cluster)))
+}
+
+fn foreign_roots(pem: &str) -> Result<Arc<RootCertStore>, String> {
+    let mut roots = RootCertStore::empty();
+    let all = CertificateDer::pem_slice_iter(pem.as_bytes()).filter_map(Result::ok);
+    match roots.add_parsable_certificates(all) {
+        (0, _) => {
+            Err("the certificate that is declared for its authority cannot be read".to_owned())
+        }
+        _ => Ok(Arc::new(roots)),
+    }
+}
+
 fn uris(certificate: &CertificateDer<'_>) -> Vec<String> {
     let Ok(parsed) = webpki::EndEntityCert::try_from(certificate) else { return Vec::new() };
     parsed.valid_uri_names().map(str::to_owned).collect()
@@ -126,6 +143,8 @@ pub struct Tls {
 pub(crate) struct Loaded {
     /// What each file held.
     bytes: [Vec<u8>; 3],
+    chain: Vec<CertificateDer<'static>>,
+    key: PrivateKeyDer<'static>,
     pub(crate) client: Arc<ClientConfig>,
     /// For other nodes.
     pub(crate) server: Arc<ServerConfig>,
@@ -146,9 +165,20 @@ impl Tls {
 
     /// Whether the other end of a stream has shown a certificate that names this cluster.
     pub(crate) fn is_of_cluster(&self, shown: Option<&[CertificateDer<'_>]>) -> bool {
-        let cluster = uri_of(&self.cluster);
-        let names = shown.and_then(|all| all.first()).map(uris).unwrap_or_default();
-        names.iter().any(|name| name.starts_with(&cluster))
+        names_cluster(shown, &self.cluster)
+    }
+
+    /// How a node of another cluster is dialled, which has these authorities in PEM. Its certificate still has to name that cluster.
+    pub(crate) fn client_for(&self, authorities: &str) -> Result<Arc<ClientConfig>, String> {
+        let Loaded { chain, key, .. } = &*self.current();
+        client(foreign_roots(authorities)?, chain.clone(), key.clone_key()).map(Arc::new)
+    }
+
+    /// How one is answered, likewise.
+    pub(crate) fn server_for(&self, authorities: &str) -> Result<Arc<ServerConfig>, String> {
+        let Loaded { chain, key, .. } = &*self.current();
+        server(foreign_roots(authorities)?, chain.clone(), key.clone_key(), Clients::Proven)
+            .map(Arc::new)
     }
 
     /// What to use now.
@@ -234,8 +264,9 @@ fn load(files: &TlsFiles, bytes: [Vec<u8>; 3], wanted: &str) -> Result<Loaded, T
         server(roots, chain, key, clients).map(Arc::new).map_err(unusable(&files.certificate))
     };
     let (server, admin) = (server(Clients::Proven)?, server(Clients::Any)?);
-    let client = client(roots, chain, key).map_err(unusable(&files.certificate))?;
-    Ok(Loaded { bytes, client: Arc::new(client), server, admin })
+    let client =
+        client(roots, chain.clone(), key.clone_key()).map_err(unusable(&files.certificate))?;
+    Ok(Loaded { bytes, chain, key, client: Arc::new(client), server, admin })
 }
 
 fn provider() -> Arc<CryptoProvider> {

@@ -29,6 +29,7 @@ use crate::config::{
 use crate::greeting::greeting;
 use crate::manifests::Manifests;
 use crate::node::data_dir::{self, identity_in};
+use crate::regions::RegionPort;
 use crate::{node, random};
 
 /// Runs the cluster until a signal ends it.
@@ -52,7 +53,12 @@ pub(super) fn run(options: &Dev, manifests: Manifests, began: Duration) -> Resul
             },
             node: Node { name, zone: format!("zone-{at}"), pool: "default".to_owned() },
             // They are taken already.
-            listen: Listen { client: loopback(0), peer: loopback(0), admin: loopback(0) },
+            listen: Listen {
+                client: loopback(0),
+                peer: loopback(0),
+                admin: loopback(0),
+                regions: None,
+            },
             advertise: Advertise::default(),
             seeds: seeds.clone(),
             tls: None,
@@ -66,14 +72,15 @@ pub(super) fn run(options: &Dev, manifests: Manifests, began: Duration) -> Resul
             global_indexes: GlobalIndexes::default(),
             streams: Streams::default(),
         };
-        Site {
+        Ok(Site {
+            regions: region_port(options, at)?,
             config,
             around,
             peer,
             clients: Clients::Any { eventual: options.eventual, throughput: options.throughput },
-        }
+        })
     };
-    let sites = (0..).zip(ports).map(site).collect();
+    let sites = (0..).zip(ports).map(site).collect::<Result<_, StartError>>()?;
     let tables: Vec<DeclaredTable> = manifests.tables().cloned().collect();
     let greet = |open: &[Open]| {
         let ports: Vec<_> = open.iter().map(|it| (it.client, it.admin.address())).collect();
@@ -98,6 +105,12 @@ fn take(options: &Dev, at: u8, began: Duration) -> Result<(Around, TcpListener),
     // The files that the process may open are for all.
     around.limits.connections /= usize::from(options.nodes);
     Ok((around, listen(("--nodes", loopback(0)))?))
+}
+
+/// Takes the port of a node for other regions, if one is asked for.
+pub(super) fn region_port(options: &Dev, at: u8) -> Result<Option<RegionPort>, StartError> {
+    let listener = options.regions_listen.map(|first| listen(("--regions-listen", nth(first, at))));
+    Ok(listener.transpose()?.map(|listener| RegionPort { listener, tls: None }))
 }
 
 /// The port after so many others; any free one for port 0, and where there are no more.

@@ -28,6 +28,7 @@ use crate::node::member::Candidate;
 use crate::node::membership::Begun;
 use crate::node::{self, Node, OwnStore};
 use crate::peer::Tls;
+use crate::regions::RegionPort;
 use crate::{admin, clock};
 
 /// How long a node waits for partitions without a leader before it serves the others.
@@ -41,6 +42,7 @@ pub(super) struct Site {
     pub(super) around: Around,
     /// The peer port.
     pub(super) peer: TcpListener,
+    pub(super) regions: Option<RegionPort>,
     pub(super) clients: Clients,
 }
 
@@ -72,6 +74,11 @@ pub(super) fn serve(options: &Serve) -> Result<(), StartError> {
     let guarded = admin::Options { tls, protect_metrics, ..admin::Options::default() };
     let around = Around::new(began, client, admin, guarded)?;
     let peer = listen(("listen.peer", config.listen.peer))?;
+    let regions = config.listen.regions.map(|address| {
+        let tls = config.tls.as_ref().map(open).transpose()?.map(Arc::new);
+        Ok::<_, StartError>(RegionPort { listener: listen(("listen.regions", address))?, tls })
+    });
+    let regions = regions.transpose()?;
     let greeted = config.clone();
     let greet = |open: &[Open]| {
         let (config, file) = (&greeted, &options.config);
@@ -80,7 +87,7 @@ pub(super) fn serve(options: &Serve) -> Result<(), StartError> {
     };
     let no_manifests = Manifests::read(Vec::new(), false)?;
     run(
-        vec![Site { config, around, peer, clients: Clients::Signing }],
+        vec![Site { config, around, peer, regions, clients: Clients::Signing }],
         (no_manifests, OwnStore::default()),
         greet,
     )
@@ -88,10 +95,11 @@ pub(super) fn serve(options: &Serve) -> Result<(), StartError> {
 
 /// Runs these nodes until a signal ends them. `greet` makes what a person sees once all serve.
 pub(super) fn run(
-    sites: Vec<Site>,
+    mut sites: Vec<Site>,
     (mut manifests, store): (Manifests, OwnStore),
     greet: impl FnOnce(&[Open]) -> String,
 ) -> Result<(), StartError> {
+    let region_ports: Vec<_> = sites.iter_mut().map(|site| site.regions.take()).collect();
     let Some(first) = sites.first() else { return Ok(()) };
     // Others may be waited for without end, and a signal must end this process well meanwhile.
     let signal = first_signal(&first.around.admin).map_err(StartError::Threads)?;
@@ -139,6 +147,9 @@ pub(super) fn run(
                 tracing::info!(signal, "stopped before it served");
                 return Ok(Vec::new());
             }
+        }
+        for (port, node) in region_ports.into_iter().zip(&nodes) {
+            port.map(|port| port.open(node)).transpose().map_err(StartError::Threads)?;
         }
         let (mut open, mut edges) = (Vec::new(), Vec::new());
         for ((config, clients, around), node) in arounds.into_iter().zip(&nodes) {
@@ -202,7 +213,7 @@ async fn leave(node: Arc<Node>, ending: usize) {
 impl Member {
     /// Opens what the node has, and starts its peer transport.
     fn open(site: Site, peers: &Handle) -> Result<Self, StartError> {
-        let Site { config, around, peer, clients } = site;
+        let Site { config, around, peer, clients, .. } = site;
         let (version, node) = (env!("CARGO_PKG_VERSION"), &config.node.name);
         let data = place(&config.data);
         tracing::info!(version, node, data, admin = %around.admin.address(), "starting");

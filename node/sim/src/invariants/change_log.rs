@@ -179,6 +179,7 @@ impl Content {
             | Key::ExpiryEntry(..)
             | Key::Cursor(..)
             | Key::JobState(..)
+            | Key::Tombstone(_)
             | Key::Intent(..)
             | Key::CatalogRecord(_) => {}
         }

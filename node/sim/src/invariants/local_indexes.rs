@@ -100,6 +100,7 @@ fn read(
             | Key::Cursor(..)
             | Key::JobState(..)
             | Key::CatalogRecord(_)
+            | Key::Tombstone(_)
             | Key::Intent(..)
             | Key::Shard(..) => {}
         }

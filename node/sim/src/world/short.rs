@@ -17,6 +17,7 @@ impl fmt::Display for Command<'_> {
                 write!(f, "a finish of {:?}, {:?}", it.attempt, it.commit.map(|it| it.at))?
             }
             ItemCommand::Row(_) => write!(f, "a change of a row")?,
+            ItemCommand::Merge(it) => write!(f, "a merge of {:?}", it.write)?,
             ItemCommand::Expire(_) => write!(f, "an expiry")?,
             ItemCommand::Put(_)
             | ItemCommand::Update(_)

@@ -28,9 +28,11 @@ impl From<Archiving> for model::Archiving {
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Loading {
-    /// Absent: an import.
+    /// Absent: an import, or a replica.
     #[prost(message, optional, tag = "1")]
     restore: Option<Restore>,
+    #[prost(bool, tag = "2")]
+    is_replica: bool,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -60,7 +62,10 @@ struct Restore {
 
 impl From<&model::Loading> for Loading {
     fn from(loading: &model::Loading) -> Self {
-        let model::Loading::Restore(it) = loading else { return Self { restore: None } };
+        let is_replica = *loading == model::Loading::Replica;
+        let model::Loading::Restore(it) = loading else {
+            return Self { restore: None, is_replica };
+        };
         let restore = Restore {
             store: it.store.clone(),
             cluster: it.source.cluster.0.to_vec(),
@@ -76,13 +81,16 @@ impl From<&model::Loading> for Loading {
             left: it.left.iter().map(|id| id.get()).collect(),
             problem: it.problem.clone(),
         };
-        Self { restore: Some(restore) }
+        Self { restore: Some(restore), is_replica }
     }
 }
 
 impl Loading {
     /// `None` if an id is none.
     pub(super) fn loading(self) -> Option<model::Loading> {
+        if self.is_replica {
+            return Some(model::Loading::Replica);
+        }
         let Some(it) = self.restore else { return Some(model::Loading::Import) };
         let cluster = ClusterId(it.cluster.try_into().ok()?);
         let id = TableId::from_bytes(it.id.try_into().ok()?);

@@ -87,7 +87,7 @@ impl ChangeLog {
             changes.push(change.clone());
         }
         let has_ended = rest.peek().is_none() && shard.ended.is_some();
-        Some(Changes { changes, has_ended, is_trimmed: false })
+        Some(Changes { changes, has_ended, is_trimmed: false, passed: Timestamp::ZERO })
     }
 
     fn next(&mut self, now: UnixMillis) -> Timestamp {

@@ -71,7 +71,8 @@ impl World {
     pub(super) fn versioned(&self, at: (TableId, Location), wanted: Wanted) -> Versioned {
         let item = self.items.get(&at).cloned();
         let missing = Version::Missing(Default::default(), Default::default());
-        let version = item.as_ref().map_or(missing, |_| Version::Written(Timestamp::ZERO));
+        let version =
+            item.as_ref().map_or(missing, |_| Version::Written(stator_model::Stamp::default()));
         let size = item.as_ref().map_or(ItemSize(0), |item| item.size());
         Versioned { version, size, item: item.filter(|_| wanted == Wanted::Item(version)) }
     }

@@ -90,6 +90,7 @@ fn new_table(id: u8, name: &str, partitions: u32) -> NewTable {
     let partition = KeyAttribute { name: "pk".to_owned(), key_type: KeyType::S };
     NewTable {
         loading: None,
+        replication: None,
         id: TableId::from_bytes([id; 16]),
         name: name.to_owned(),
         definition: TableDefinition::new(KeySchema { partition, sort: None }),

@@ -1,0 +1,156 @@
+//! Global tables at work: what goes to other regions, and what comes from them.
+//!
+//! | work | done by | module |
+//! |---|---|---|
+//! | shipping writes and copies | the leaders of a table's partitions | `ship` |
+//! | merging them | any node of the other region | `merge` |
+//! | how far all partitions are | any node, which asks their leaders | `progress` |
+//! | members, the horizon, settings | the leader of the catalog, in rounds | `round`, `settings` |
+//! | making a replica, and taking in what a member knows | the leader of the other catalog | `exchange` |
+//! | dropping tombstones | the leaders of partitions | `sweep` |
+//!
+//! No write of a client waits for any of it.
+
+mod exchange;
+mod members;
+mod merge;
+mod message;
+mod progress;
+mod round;
+mod settings;
+mod ship;
+mod state;
+mod sweep;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use stator_model::{NodeId, PartitionId, RegionId, RemoteCluster, TableId};
+use stator_replica::Published;
+
+pub(crate) use self::members::{set_members, update_replicas};
+use self::message::{Answer, Asked, Inquiry, Request, open, seal};
+pub(crate) use self::progress::progress;
+pub use self::state::{Backlog, Regions};
+use crate::Environment;
+use crate::elsewhere::misunderstood;
+
+/// How long another region may take to answer a question of few bytes.
+const ANSWER_TIME: Duration = Duration::from_secs(3);
+
+/// How often the members of global tables talk, and how long they wait.
+#[derive(Clone, Copy, Debug)]
+pub struct RegionSettings {
+    /// How often they tell each other what they know, while nothing changes.
+    pub exchange_every: Duration,
+    /// How often the horizon moves.
+    pub horizon_every: Duration,
+    /// How often tombstones are looked at.
+    pub sweep_every: Duration,
+    /// How long a member that is to leave may be silent before it is taken for lost.
+    pub leaver_patience: Duration,
+    /// How long a member that leaves waits for a silent one to take its last writes.
+    pub receiver_patience: Duration,
+}
+
+impl RegionSettings {
+    /// Those of a server.
+    pub const SERVER: Self = Self {
+        exchange_every: Duration::from_secs(5),
+        horizon_every: Duration::from_secs(10 * 60),
+        sweep_every: Duration::from_secs(30),
+        leaver_patience: Duration::from_secs(60),
+        receiver_patience: Duration::from_secs(10 * 60),
+    };
+}
+
+/// Something that a node does for as long as it leads. There is one task for each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Work {
+    /// Ships the writes of a partition of a table to a member.
+    Ship(TableId, PartitionId, RegionId),
+    /// Keeps the members of a table in agreement.
+    Rounds(TableId),
+    /// Drops the tombstones of all partitions that are led here.
+    Sweep,
+}
+
+/// All that a node has to do now.
+pub fn to_do(picture: &Published) -> Vec<Work> {
+    let leads = |id: &PartitionId| picture.replicas.get(id).is_some_and(|it| it.is_serving());
+    let mut work = Vec::from_iter(picture.catalog.replicated_tables().next().map(|_| Work::Sweep));
+    for table in picture.catalog.replicated_tables() {
+        let Some(members) = table.global() else { continue };
+        work.extend(leads(&PartitionId::CATALOG).then_some(Work::Rounds(table.id)));
+        let partitions =
+            picture.catalog.partitions_of(table.id).iter().flat_map(|it| it.with_child());
+        for partition in partitions.filter(leads) {
+            let peers = members.peers().filter(|(_, member, _)| member.receives());
+            work.extend(peers.map(|(peer, ..)| Work::Ship(table.id, partition, peer)));
+        }
+    }
+    work
+}
+
+/// Does it, until it is done or for another node to do.
+pub async fn run(here: &impl Environment, work: Work) {
+    match work {
+        Work::Ship(table, partition, peer) => ship::run(here, (table, peer, partition)).await,
+        Work::Rounds(table) => round::run(here, table).await,
+        Work::Sweep => sweep::run(here).await,
+    }
+}
+
+/// Answers a node of another cluster, which has proven that it is of this one.
+pub async fn answer(here: &impl Environment, from: &RemoteCluster, bytes: Bytes) -> Bytes {
+    seal(&match open(bytes).and_then(|Request { asked }| asked) {
+        Some(Asked::Probe(name)) => exchange::probe(here, &name).await,
+        Some(Asked::Exchange(record)) => exchange::take(here, &from.region, record).await,
+        Some(Asked::Shipment(shipment)) => merge::take(here, &from.region, shipment).await,
+        None => Answer::refused("it does not understand the request: upgrade it"),
+    })
+}
+
+/// Answers another node of this cluster.
+pub async fn answer_node(here: &impl Environment, from: NodeId, bytes: Bytes) -> Bytes {
+    match open(bytes) {
+        Some(Inquiry { progress: Some(ask), .. }) => seal(&progress::answer(here, &ask)),
+        Some(Inquiry { region, record, .. }) => {
+            let answer = exchange::take_here(here, &region, &record).await;
+            answer.as_ref().map(seal).unwrap_or_default()
+        }
+        None => {
+            misunderstood(here, from, "a question about regions", &"it is malformed");
+            Bytes::new()
+        }
+    }
+}
+
+/// Whether the cluster of a region answers, and trusts this one.
+///
+/// # Errors
+/// Why not.
+pub(crate) async fn reach(here: &impl Environment, region: &str) -> Result<(), String> {
+    ask(here, region, Asked::Probe(String::new()), ANSWER_TIME).await.map(drop)
+}
+
+/// Asks the cluster of a region.
+async fn ask(
+    here: &impl Environment,
+    region: &str,
+    asked: Asked,
+    limit: Duration,
+) -> Result<Answer, String> {
+    let remote = here.view(|picture| picture.catalog.remote_cluster(region).map(Arc::clone));
+    let remote = remote.ok_or_else(|| undeclared(region))?;
+    let answer = here.ask_region(&remote, seal(&Request { asked: Some(asked) }), limit).await?;
+    open(answer).ok_or_else(|| format!("the answer of region {region} is not understood"))
+}
+
+/// What to do about a region that has no remote cluster.
+pub(crate) fn undeclared(region: &str) -> String {
+    format!(
+        "region {region} is not known here: declare its cluster by a RemoteCluster, or by `stator-node admin region put`"
+    )
+}

@@ -1,0 +1,86 @@
+//! The settings that all members of a global table share. Of each group of them, the member that has changed it last is followed.
+
+use stator_model::{
+    Access, Billing, Encryption, SettingsChanged, TableDefinition, TableDescription, TableSettings,
+    TableUpdate,
+};
+use stator_operation::ServiceInfo;
+
+/// What a new replica of a table is. Tags, recovery and protection are each region's own.
+pub(super) fn of_replica(source: &TableDescription, service: &ServiceInfo) -> TableDefinition {
+    let TableSettings { class, on_demand, max_partition_bytes, auto_scaling, encryption, .. } =
+        source.settings.clone();
+    let encryption = match encryption {
+        Encryption::Kms { .. } if service.takes_encryption => Encryption::Kms { key: None },
+        Encryption::Kms { .. } | Encryption::Default => Encryption::Default,
+    };
+    let settings = TableSettings {
+        class,
+        on_demand,
+        encryption,
+        max_partition_bytes,
+        auto_scaling,
+        ..TableSettings::default()
+    };
+    TableDefinition { settings, ..TableDefinition::of(source) }
+}
+
+/// The next step by which a table follows another member in the groups that `is_later` chooses; an empty one if it has.
+pub(super) fn to_follow(
+    ours: &TableDescription,
+    theirs: &TableDescription,
+    is_later: impl Fn(u64, u64) -> bool,
+) -> TableUpdate {
+    let (own, other) = (changed(ours), changed(theirs));
+    let (mut wanted, source) = (TableDefinition::of(ours), TableDefinition::of(theirs));
+    if is_later(other.billing, own.billing) {
+        wanted.billing = units(ours, theirs, None).unwrap_or(source.billing);
+        wanted.settings.on_demand = source.settings.on_demand;
+        wanted.settings.auto_scaling = source.settings.auto_scaling;
+    }
+    if is_later(other.indexes, own.indexes) {
+        wanted.global_indexes = source.global_indexes;
+        for index in &mut wanted.global_indexes {
+            index.billing = units(ours, theirs, Some(&index.name)).unwrap_or(index.billing);
+        }
+    }
+    if is_later(other.time_to_live, own.time_to_live) {
+        wanted.expiry_attribute = source.expiry_attribute;
+    }
+    if is_later(other.class, own.class) {
+        wanted.settings.class = source.settings.class;
+    }
+    // Keys and local indexes are its own, and nothing else is a mismatch.
+    wanted.update_of(ours).unwrap_or_default()
+}
+
+/// When a table that has followed another member was changed.
+pub(super) fn followed(own: SettingsChanged, theirs: &TableDescription) -> SettingsChanged {
+    let other = changed(theirs);
+    SettingsChanged {
+        billing: own.billing.max(other.billing),
+        indexes: own.indexes.max(other.indexes),
+        time_to_live: own.time_to_live.max(other.time_to_live),
+        class: own.class.max(other.class),
+    }
+}
+
+fn changed(table: &TableDescription) -> SettingsChanged {
+    table.replication.as_ref().map(|it| it.changed).unwrap_or_default()
+}
+
+/// The units that a table or its index is to have, if it is provisioned in both regions. Those that are scaled follow the load here.
+fn units(
+    ours: &TableDescription,
+    theirs: &TableDescription,
+    index: Option<&str>,
+) -> Option<Billing> {
+    let of = |table: &TableDescription| table.billing_of(index)?.0.units();
+    let (own, other) = (of(ours)?, of(theirs)?);
+    let units = |access: Access| {
+        let (read, write) =
+            if theirs.settings.auto_scaling.target(index, access).is_some() { own } else { other };
+        access.pick(read, write)
+    };
+    Some(Billing::Provisioned { read: units(Access::Read), write: units(Access::Write) })
+}
