@@ -243,7 +243,7 @@ mod tests {
             let cut = whole.get(..length).expect("shorter");
             assert!(ChangeRecord::decode(&cut.into()).is_err(), "{length} bytes");
         }
-        for (at, byte) in [(0, 9), (3, 0), (3, 1), (3, 2), (3, 8), (3, 35), (7, 200)] {
+        for (at, byte) in [(0, 9), (3, 0), (3, 1), (3, 2), (3, 8), (3, 131), (7, 200)] {
             let mut wrong = whole.clone();
             wrong[at] = byte;
             assert!(ChangeRecord::decode(&wrong.as_slice().into()).is_err(), "{byte} at {at}");

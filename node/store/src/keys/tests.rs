@@ -49,7 +49,7 @@ fn the_bytes_of_keys_never_change() {
 #[test]
 fn keys_that_are_none_are_refused() {
     for key in
-        [&[][..], &[0], &[0, 1, 2, 3, 4, 5, 6, 7], &[0; 10], &[2, 1], &[5; 20], &[10; 9], &[11; 17]]
+        [&[][..], &[0], &[0, 1, 2, 3, 4, 5, 6, 7], &[0; 10], &[2, 1], &[5; 20], &[10; 9], &[13; 17]]
     {
         assert!(Key::parse(key).is_err(), "{key:?}");
     }
