@@ -33,15 +33,22 @@ struct Living {
 
 impl Living {
     fn start(directory: &Path) -> Self {
-        let metrics = Metrics::new().expect("names differ");
         let service = ServiceInfo {
             region: "local".to_owned(),
             account: "0".repeat(12),
             takes_encryption: false,
         };
         let options = Options::new(Storage::Directory(directory.to_owned()), service);
-        let (node, running) =
-            Node::start(Options { segment_bytes: SEGMENT, ..options }, &metrics).expect("starts");
+        let (options, mut started) = (Options { segment_bytes: SEGMENT, ..options }, None);
+        // A process that another test starts holds the lock of the last life until it runs its program.
+        eventually("the directory is not locked", || {
+            let start = Node::start(options.clone(), &Metrics::new().expect("names differ"));
+            let is_locked =
+                start.as_ref().is_err_and(|it| it.to_string().contains("in use by another"));
+            started = Some(start);
+            !is_locked
+        });
+        let (node, running) = started.expect("it was tried").expect("starts");
         let runtime =
             tokio::runtime::Builder::new_current_thread().enable_all().build().expect("threads");
         runtime.block_on(node.ready());

@@ -204,7 +204,7 @@ impl Server {
 
 /// Waits until `condition` holds.
 #[track_caller]
-pub(crate) fn eventually(what: &str, condition: impl Fn() -> bool) {
+pub(crate) fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
     let deadline: Instant = clock::monotonic() + PATIENCE;
     while !condition() {
         assert!(clock::monotonic() < deadline, "never happened: {what}");
