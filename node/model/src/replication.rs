@@ -245,7 +245,12 @@ impl Replication {
 
     /// Whether another member knows the same members, in the same phases.
     pub fn agrees_with(&self, other: &Self) -> bool {
-        let knows = |member: &Member| other.members().any(|(_, it, _)| it == member);
+        // One that is gone because its table was made twice is known by either table.
+        let is_gone = |it: &Member| it.phase == Phase::Gone;
+        let is_alike = |one: &Member, other: &Member| {
+            one == other || one.is(other) && is_gone(one) && is_gone(other)
+        };
+        let knows = |member: &Member| other.members().any(|(_, it, _)| is_alike(it, member));
         self.members.len() == other.members.len() && self.members().all(|(_, it, _)| knows(it))
     }
 

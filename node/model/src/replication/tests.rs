@@ -80,7 +80,8 @@ fn a_member_whose_table_was_made_twice_is_gone() {
     let mut other = a.clone();
     join(&mut a, "b", 2);
     a.learn(&join(&mut other, "b", 3));
-    assert!(!a.is_global());
+    other.learn(&a);
+    assert!(!a.is_global() && a.agrees_with(&other));
 }
 
 #[test]
