@@ -127,7 +127,10 @@ fn step(catalog: &Catalog, region: &str, source: &TableDescription, theirs: &Rep
         && let Some(ours) = table.replication.as_deref().filter(|ours| is_fellow(ours, theirs))
     {
         let mut ours = ours.clone();
-        ours.learn(theirs);
+        // IMPORTANT: a member that was given up must not have this table deleted. It learns from the answer that it is gone.
+        if !ours.members().any(|(_, it, _)| it.is(theirs.here()) && it.phase == Phase::Gone) {
+            ours.learn(theirs);
+        }
         return Step::Change(Arc::clone(table), ours);
     }
     let is_offered =

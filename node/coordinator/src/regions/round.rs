@@ -254,12 +254,14 @@ fn agreeing<'a>(ours: &Replication, reply: Option<&'a Reply>) -> Option<&'a Repl
     theirs.agrees_with(ours).then_some(theirs)
 }
 
-/// Whether each member that has a table says that the table here has got its copy.
+/// Whether each member that has a table says that the table here has got its copy, and one of them has had all items.
 fn has_all_copies(ours: &Replication, replies: &BTreeMap<RegionId, Reply>) -> bool {
-    ours.peers().filter(|(_, member, _)| member.table.is_some()).all(|(id, ..)| {
-        let mut links = agreeing(ours, replies.get(&id)).into_iter().flat_map(Replication::members);
-        links.any(|(_, member, link)| member.is(ours.here()) && link.has_copy)
-    })
+    ours.peers().any(|(_, member, _)| member.phase != Phase::Joining && member.table.is_some())
+        && ours.peers().filter(|(_, member, _)| member.table.is_some()).all(|(id, ..)| {
+            let mut links =
+                agreeing(ours, replies.get(&id)).into_iter().flat_map(Replication::members);
+            links.any(|(_, member, link)| member.is(ours.here()) && link.has_copy)
+        })
 }
 
 /// Up to where all members have shipped to all, if all say so of the same members.
