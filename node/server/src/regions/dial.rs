@@ -62,7 +62,7 @@ impl Dialler {
         let exchange = async {
             let mut stream = match pool.take() {
                 Some(stream) => stream,
-                None => self.connect(remote).await?,
+                None => self.connect(remote).await.map_err(explained)?,
             };
             write_frame(&mut stream, &[&[kind as u8], request]).await?;
             let answer = read_frame(&mut stream, FRAME_BYTES).await?;
@@ -135,6 +135,20 @@ impl Dialler {
         let refusal = read_frame(&mut stream, HELLO_BYTES).await?;
         if refusal.is_empty() { Ok(stream) } else { refuse(&String::from_utf8_lossy(&refusal)) }
     }
+}
+
+/// Says which side has to mend what, if a certificate is not believed. The words of TLS alone, such as `DecryptError`, do not.
+fn explained(error: io::Error) -> io::Error {
+    let what_to_do = match error.get_ref().and_then(|inner| inner.downcast_ref()) {
+        Some(rustls::Error::InvalidCertificate(_)) => {
+            "its certificate is not believed: declare the certificate of its authority here"
+        }
+        Some(rustls::Error::AlertReceived(_)) => {
+            "it does not believe the certificate of this node: declare the authority of this cluster there"
+        }
+        Some(_) | None => return error,
+    };
+    io::Error::other(format!("{what_to_do} ({error})"))
 }
 
 impl Pool {
