@@ -9,7 +9,7 @@ use std::process::Command;
 use serde::de::DeserializeOwned;
 use tempfile::TempDir;
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Region};
 use crate::cores::Cores;
 use crate::error::{Error, Result, io};
 use crate::process::{Server, run_to_end};
@@ -134,7 +134,7 @@ impl Bench {
     /// # Errors
     /// If one does not serve.
     pub fn cluster(&self, name: &str) -> Result<Cluster> {
-        self.cores.on_server(|| self.start_cluster(name))
+        self.cores.on_server(|| self.start_cluster(name, None))
     }
 
     /// Likewise, on both cores.
@@ -142,11 +142,29 @@ impl Bench {
     /// # Errors
     /// If one does not serve.
     pub fn cluster_on_both(&self, name: &str) -> Result<Cluster> {
-        self.cores.on_both(|| self.start_cluster(name))
+        self.cores.on_both(|| self.start_cluster(name, None))
     }
 
-    fn start_cluster(&self, name: &str) -> Result<Cluster> {
-        let mut cluster = Cluster::new(&self.node, &self.fresh(name), &self.log())?;
+    /// Likewise, as one of several regions.
+    ///
+    /// # Errors
+    /// If one does not serve.
+    pub fn cluster_of(&self, region: Region) -> Result<Cluster> {
+        self.cores.on_both(|| self.start_cluster(region.name, Some(region)))
+    }
+
+    /// One node that is a region, on the server's core. It answers other regions at `port`, and chooses its id.
+    ///
+    /// # Errors
+    /// If it does not serve.
+    pub fn node_of(&self, region: &str, port: SocketAddr) -> Result<Server> {
+        let more = ["--region", region, "--regions-listen", &port.to_string()];
+        self.cores
+            .on_server(|| self.start_with(Command::new(&self.node), &self.fresh(region), &more))
+    }
+
+    fn start_cluster(&self, name: &str, region: Option<Region>) -> Result<Cluster> {
+        let mut cluster = Cluster::new(&self.node, &self.fresh(name), &self.log(), region)?;
         cluster.start()?;
         Ok(cluster)
     }
@@ -161,8 +179,12 @@ impl Bench {
         Ok((server, trace))
     }
 
-    fn start(&self, mut command: Command, data: &Path) -> Result<Server> {
-        command.args(["dev", "--listen", "127.0.0.1:0", "--data"]).arg(data);
+    fn start(&self, command: Command, data: &Path) -> Result<Server> {
+        self.start_with(command, data, &[])
+    }
+
+    fn start_with(&self, mut command: Command, data: &Path, more: &[&str]) -> Result<Server> {
+        command.args(["dev", "--listen", "127.0.0.1:0", "--data"]).arg(data).args(more);
         // Only what must be said is written.
         command.env("RUST_LOG", "warn");
         Server::start(command, &self.log())

@@ -16,8 +16,21 @@ use crate::sign::ACCESS_KEY;
 
 /// How many nodes there are, and replicas of everything.
 pub const NODES: usize = 3;
+/// The id of a cluster that is no [`Region`].
+const ID: u128 = 0x0011_2233_4455_6677_8899_aabb_ccdd_eeff;
 /// How long it may take until all nodes know an access key.
 const KEY_LIMIT: Duration = Duration::from_secs(30);
+
+/// What makes a cluster one of several regions.
+#[derive(Clone, Copy, Debug)]
+pub struct Region {
+    /// Its name.
+    pub name: &'static str,
+    /// The id of its cluster.
+    pub id: u128,
+    /// Where its first node answers other regions.
+    pub port: SocketAddr,
+}
 
 /// The nodes that run, and where each has its configuration.
 #[derive(Debug)]
@@ -64,7 +77,7 @@ impl Cluster {
     ///
     /// # Errors
     /// If the directory cannot be written to, or there are no free ports.
-    pub fn new(binary: &Path, dir: &Path, log: &Path) -> Result<Self> {
+    pub fn new(binary: &Path, dir: &Path, log: &Path, region: Option<Region>) -> Result<Self> {
         std::fs::create_dir_all(dir).map_err(io(format!("make {}", dir.display())))?;
         // All at once, so that no two are the same.
         let free = (0..2 * NODES).map(|_| TcpListener::bind("127.0.0.1:0"));
@@ -74,12 +87,18 @@ impl Cluster {
         let (peers, admin) = ports.split_at(NODES);
         let seeds: Vec<_> = peers.iter().map(|peer| format!("\"{peer}\"")).collect();
         for (at, (peer, admin)) in peers.iter().zip(admin).enumerate() {
+            let id = region.map_or(ID, |region| region.id);
+            let (port, named) =
+                region.map_or_else(Default::default, |Region { name, port, .. }| {
+                    let port = if at == 0 { port } else { SocketAddr::new(port.ip(), 0) };
+                    (format!(", regions: \"{port}\""), format!("region: {name}\n"))
+                });
             let text = format!(
-                "cluster: {{id: 00112233445566778899aabbccddeeff, initialNodes: [node-0, node-1, node-2]}}\n\
+                "cluster: {{id: \"{id:032x}\", initialNodes: [node-0, node-1, node-2]}}\n\
                  node: {{name: node-{at}, zone: zone-{at}}}\n\
                  data: \"{}\"\n\
-                 listen: {{client: \"127.0.0.1:0\", peer: \"{peer}\", admin: \"{admin}\"}}\n\
-                 seeds: [{}]\n",
+                 listen: {{client: \"127.0.0.1:0\", peer: \"{peer}\", admin: \"{admin}\"{port}}}\n\
+                 seeds: [{}]\n{named}",
                 dir.join(format!("data-{at}")).display(),
                 seeds.join(", "),
             );
@@ -164,6 +183,11 @@ impl Cluster {
     pub fn start_one(&mut self, at: usize) -> Result<()> {
         self.nodes.insert(at, Server::start(self.serve(at), &self.log)?);
         Ok(())
+    }
+
+    /// Where the nodes answer operators.
+    pub fn admin_addresses(&self) -> &[SocketAddr] {
+        &self.admin
     }
 
     /// The nodes that run.

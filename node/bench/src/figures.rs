@@ -11,6 +11,7 @@ pub mod put_latency;
 pub mod put_rate;
 pub mod put_syncs;
 pub mod read_cpu;
+pub mod regions;
 pub mod replicated_writes;
 pub mod scan;
 pub mod start;
@@ -34,6 +35,7 @@ pub const FIGURES: &[Figure] = &[
     archive::CPU,
     archive::LAG,
     archive::RESTORE,
+    regions::LAG,
     transactions::WRITE,
     transactions::GET,
     hot_item::FIGURE,

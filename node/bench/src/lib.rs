@@ -31,6 +31,7 @@ pub mod figure;
 pub mod figures;
 pub mod http;
 pub mod item;
+pub mod line;
 pub mod load;
 pub mod machine;
 pub mod peers;

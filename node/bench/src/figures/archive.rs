@@ -157,7 +157,7 @@ fn until_archived(node: &Server, session: &mut Session) -> Result<()> {
     settle(node.pid())
 }
 
-fn until(what: &'static str, mut is_so: impl FnMut() -> Result<bool>) -> Result<()> {
+pub(super) fn until(what: &'static str, mut is_so: impl FnMut() -> Result<bool>) -> Result<()> {
     let deadline = clock::now() + LIMIT;
     while !is_so()? {
         if clock::now() > deadline {
@@ -169,17 +169,17 @@ fn until(what: &'static str, mut is_so: impl FnMut() -> Result<bool>) -> Result<
 }
 
 /// A connection to the admin port.
-struct Admin {
+pub(super) struct Admin {
     address: SocketAddr,
     connection: Connection,
 }
 
 impl Admin {
-    fn open(address: SocketAddr) -> Result<Self> {
+    pub(super) fn open(address: SocketAddr) -> Result<Self> {
         Ok(Self { address, connection: Connection::open(address)? })
     }
 
-    fn ask(&mut self, method_and_path: &str, body: &str) -> Result<Value> {
+    pub(super) fn ask(&mut self, method_and_path: &str, body: &str) -> Result<Value> {
         let (host, length) = (self.address, body.len());
         let request = format!(
             "{method_and_path} HTTP/1.1\r\nhost: {host}\r\ncontent-type: application/json\r\ncontent-length: {length}\r\n\r\n{body}"
