@@ -9,9 +9,10 @@ use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, ExtendedKeyUsagePurpose, IsCa, KeyPair,
     SanType,
 };
-use rustls::pki_types::CertificateDer;
+use rustls::client::WantsClientCert;
 use rustls::pki_types::pem::PemObject;
-use rustls::{ClientConfig, RootCertStore};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::{ClientConfig, ConfigBuilder, RootCertStore};
 
 /// An authority that nodes can be configured to trust.
 #[derive(Debug)]
@@ -27,6 +28,11 @@ impl Authority {
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let key = KeyPair::generate().expect("there is randomness");
         Self(CertifiedIssuer::self_signed(params, key).expect("the parameters are right"))
+    }
+
+    /// Its certificate.
+    pub fn pem(&self) -> String {
+        self.0.pem()
     }
 
     /// Writes what a node of this cluster, name and address shows and trusts: `tls.crt`, `tls.key` and `ca.crt`.
@@ -62,14 +68,26 @@ impl Default for Authority {
 /// # Panics
 /// If there is none in it.
 pub fn believing(authority: &Path) -> Arc<ClientConfig> {
+    Arc::new(trusting(authority).with_no_client_auth())
+}
+
+/// Likewise for one that shows the certificate which was [issued](Authority::issue) into this folder.
+///
+/// # Panics
+/// If a file lacks what it should have.
+pub fn showing(authority: &Path, folder: &Path) -> Arc<ClientConfig> {
+    let certificate = CertificateDer::from_pem_file(folder.join("tls.crt")).expect("it is one");
+    let key = PrivateKeyDer::from_pem_file(folder.join("tls.key")).expect("it is a key");
+    Arc::new(trusting(authority).with_client_auth_cert(vec![certificate], key).expect("they match"))
+}
+
+fn trusting(authority: &Path) -> ConfigBuilder<ClientConfig, WantsClientCert> {
     let certificate = CertificateDer::from_pem_file(authority).expect("it is a certificate");
     let mut roots = RootCertStore::empty();
     roots.add(certificate).expect("it is an authority's");
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-    let config = ClientConfig::builder_with_provider(provider)
+    ClientConfig::builder_with_provider(provider)
         .with_protocol_versions(&[&rustls::version::TLS13])
         .expect("the provider has it")
         .with_root_certificates(roots)
-        .with_no_client_auth();
-    Arc::new(config)
 }

@@ -7,6 +7,7 @@
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 use std::{io, process};
@@ -29,9 +30,10 @@ use crate::wait::eventually;
 const CLIENT_PORT: u16 = 17_400;
 const PEER_PORT: u16 = 17_401;
 const ADMIN_PORT: u16 = 17_402;
+const REGIONS_PORT: u16 = 17_403;
 
-/// The cluster's id.
-const CLUSTER: &str = "00112233445566778899aabbccddeeff";
+/// The cluster's id, unless it has a [`Home`].
+pub const CLUSTER: &str = "00112233445566778899aabbccddeeff";
 /// No load balancer goes by these nodes.
 const NO_DELAY: &str = "shutdownDelaySeconds: 0\n";
 
@@ -47,6 +49,17 @@ pub struct Cluster {
     members: Vec<Member>,
     // After the members: processes end before their hosts go.
     network: Option<Network>,
+}
+
+/// What tells a cluster from those of other regions.
+#[derive(Debug)]
+pub struct Home {
+    /// The name of its region.
+    pub region: &'static str,
+    /// Its id.
+    pub id: String,
+    /// What issues its certificates, if it has any.
+    pub authority: Option<Arc<Authority>>,
 }
 
 #[derive(Debug)]
@@ -85,7 +98,7 @@ impl Cluster {
     async fn start_members(count: u8, more: &str, program: Option<&Path>) -> Self {
         let addresses = free_addresses(count);
         let member = |at: usize, address: Ipv4Addr| {
-            let mut site = Site::of_member(|data| configuration(at, &addresses, data) + more);
+            let mut site = Site::of_member(|data| configuration(at, &addresses, data, None) + more);
             site.run(program.map(Path::to_owned));
             Member { node: None, site, address }
         };
@@ -106,12 +119,7 @@ impl Cluster {
         let authority = Authority::new();
         let member = |at: usize, address: Ipv4Addr| {
             let mut site = Site::of_member(|data| {
-                let folder = data.parent().expect("data lies in a folder").display();
-                let tls = format!(
-                    "tls: {{certificate: \"{folder}/tls.crt\", key: \"{folder}/tls.key\", \
-                     authority: \"{folder}/ca.crt\"}}\n"
-                );
-                configuration(at, network.addresses(), data) + NO_DELAY + &tls
+                configuration(at, network.addresses(), data, None) + NO_DELAY + &tls(data)
             });
             authority.issue(CLUSTER, &name(at), address, site.path());
             site.move_to(network.host(at));
@@ -123,6 +131,48 @@ impl Cluster {
         cluster.start_all_again().await;
         cluster.put_access_key(ACCESS_KEY).await;
         cluster
+    }
+
+    /// Likewise on this host, with a port for other regions.
+    ///
+    /// # Panics
+    /// If one does not become ready in time.
+    pub async fn start_at(home: &Home, count: u8) -> Self {
+        let addresses = free_addresses(count);
+        let member = |(at, address): (usize, &Ipv4Addr)| {
+            let site = Site::of_member(|data| {
+                let tls = home.authority.as_ref().map(|_| tls(data)).unwrap_or_default();
+                configuration(at, &addresses, data, Some(home)) + NO_DELAY + &tls
+            });
+            if let Some(authority) = &home.authority {
+                authority.issue(&home.id, &name(at), *address, site.path());
+            }
+            Member { node: None, site, address: *address }
+        };
+        let members = addresses.iter().enumerate().map(member).collect();
+        let mut cluster = Self { members, network: None };
+        cluster.start_all_again().await;
+        cluster.put_access_key(ACCESS_KEY).await;
+        cluster
+    }
+
+    /// The place of a member.
+    pub fn site(&mut self, at: usize) -> &mut Site {
+        &mut self.member(at).site
+    }
+
+    /// Where other regions reach the members.
+    pub fn region_addresses(&self) -> Vec<SocketAddr> {
+        self.members.iter().map(|member| (member.address, REGIONS_PORT).into()).collect()
+    }
+
+    /// Where a member answers its peers, and where operators.
+    ///
+    /// # Panics
+    /// If there is no such member.
+    pub fn inner_addresses(&self, at: usize) -> [SocketAddr; 2] {
+        let address = self.members.get(at).expect("the cluster has this member").address;
+        [PEER_PORT, ADMIN_PORT].map(|port| (address, port).into())
     }
 
     /// Loses all that the one member sends to the other from now on.
@@ -341,15 +391,32 @@ impl Cluster {
         answer(self.admin_command(at), ask).await
     }
 
-    /// `stator-node admin` as a person beside the member says it.
+    /// What it prints for a person.
+    ///
+    /// # Panics
+    /// If it fails.
+    pub async fn admin_text(&self, at: usize, ask: &str) -> String {
+        let output = self.console(at).args(ask.split_whitespace()).output().await;
+        let output = output.expect("the binary can be started");
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).expect("is text")
+    }
+
     fn admin_command(&self, at: usize) -> Command {
+        let mut command = self.console(at);
+        command.arg("--json");
+        command
+    }
+
+    /// `stator-node admin` as a person beside the member says it.
+    fn console(&self, at: usize) -> Command {
         let mut command = Command::new(binary());
-        command.args(["admin", "--json", "--config"]);
+        command.args(["admin", "--config"]);
         command.arg(self.data(at).with_file_name("node.yaml"));
         command
     }
 
-    /// The value of a metric without labels at a member.
+    /// The value of a metric at a member. Its labels are a part of its name.
     ///
     /// # Panics
     /// If the member does not run, expects TLS, or has no such metric.
@@ -443,20 +510,32 @@ fn name(at: usize) -> String {
     format!("node-{at}")
 }
 
+/// The line that gives a member the certificates beside its data.
+fn tls(data: &Path) -> String {
+    let folder = data.parent().expect("data lies in a folder").display();
+    format!(
+        "tls: {{certificate: \"{folder}/tls.crt\", key: \"{folder}/tls.key\", \
+         authority: \"{folder}/ca.crt\"}}\n"
+    )
+}
+
 /// What a member reads at its start.
-fn configuration(at: usize, addresses: &[Ipv4Addr], data: &Path) -> String {
+fn configuration(at: usize, addresses: &[Ipv4Addr], data: &Path, home: Option<&Home>) -> String {
     let names: Vec<String> = (0..addresses.len()).map(name).collect();
     let others = addresses.iter().enumerate().filter(|(other, _)| *other != at);
     let seeds: Vec<String> =
         others.map(|(_, address)| format!("\"{address}:{PEER_PORT}\"")).collect();
     let address = addresses.get(at).expect("every member has an address");
+    let id = home.map_or(CLUSTER, |home| &home.id);
+    let port = home.map(|_| format!(", regions: \"{address}:{REGIONS_PORT}\"")).unwrap_or_default();
+    let region = home.map(|home| format!("region: {}\n", home.region)).unwrap_or_default();
     format!(
-        "cluster: {{id: {CLUSTER}, initialNodes: [{names}]}}\n\
+        "cluster: {{id: {id}, initialNodes: [{names}]}}\n\
          node: {{name: {name}, zone: zone-{at}, pool: default}}\n\
          data: \"{data}\"\n\
          listen: {{client: \"{address}:{CLIENT_PORT}\", peer: \"{address}:{PEER_PORT}\", \
-         admin: \"{address}:{ADMIN_PORT}\"}}\n\
-         seeds: [{seeds}]\n",
+         admin: \"{address}:{ADMIN_PORT}\"{port}}}\n\
+         seeds: [{seeds}]\n{region}",
         name = name(at),
         names = names.join(", "),
         data = data.display(),
@@ -466,7 +545,10 @@ fn configuration(at: usize, addresses: &[Ipv4Addr], data: &Path) -> String {
 
 /// Loopback addresses that nothing listens on: 127.X.Y.1 and so on, where X follows from this process and Y
 /// counts its clusters. Ports can then be fixed, and a node that comes back finds its own free.
-fn free_addresses(count: u8) -> Vec<Ipv4Addr> {
+///
+/// # Panics
+/// If there are none.
+pub fn free_addresses(count: u8) -> Vec<Ipv4Addr> {
     let own = u8::try_from(1 + process::id() % 254).expect("a remainder of 254");
     for _ in 0..=u8::MAX {
         let cluster = CLUSTERS.fetch_add(1, Ordering::Relaxed);
@@ -476,11 +558,11 @@ fn free_addresses(count: u8) -> Vec<Ipv4Addr> {
             return addresses;
         }
     }
-    panic!("ports {CLIENT_PORT} to {ADMIN_PORT} are taken on all loopback addresses");
+    panic!("ports {CLIENT_PORT} to {REGIONS_PORT} are taken on all loopback addresses");
 }
 
 fn is_free(address: Ipv4Addr) -> bool {
-    let ports = [CLIENT_PORT, PEER_PORT, ADMIN_PORT];
+    let ports = [CLIENT_PORT, PEER_PORT, ADMIN_PORT, REGIONS_PORT];
     ports.iter().all(|port| TcpListener::bind((address, *port)).is_ok())
 }
 
@@ -514,7 +596,7 @@ mod tests {
     #[test]
     fn a_member_gets_its_name_and_the_addresses_of_the_others() {
         let addresses = [1, 2, 3].map(|last| Ipv4Addr::new(127, 9, 9, last));
-        let text = configuration(1, &addresses, Path::new("/data"));
+        let text = configuration(1, &addresses, Path::new("/data"), None);
         let expected = r#"cluster: {id: 00112233445566778899aabbccddeeff, initialNodes: [node-0, node-1, node-2]}
 node: {name: node-1, zone: zone-1, pool: default}
 data: "/data"

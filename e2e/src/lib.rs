@@ -7,6 +7,8 @@
 
 pub mod certificates;
 pub mod client;
+#[cfg(target_os = "linux")]
+pub mod clock;
 pub mod cluster;
 pub mod consumer;
 pub mod disk;
@@ -18,6 +20,7 @@ pub mod oracle;
 pub mod partitions;
 pub mod power_loss;
 pub mod random;
+pub mod regions;
 pub mod run;
 pub mod site;
 pub mod stores;

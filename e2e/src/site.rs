@@ -60,6 +60,7 @@ pub struct Site {
     /// Another binary than the one under test.
     program: Option<PathBuf>,
     arguments: Vec<OsString>,
+    variables: Vec<(&'static str, OsString)>,
 }
 
 impl Site {
@@ -111,12 +112,18 @@ impl Site {
             .tempdir()
             .expect("a temporary directory can be made");
         let path = dir.path().to_path_buf();
-        Self { dir: Some(dir), path, host: None, program: None, arguments: Vec::new() }
+        let (arguments, variables) = (Vec::new(), Vec::new());
+        Self { dir: Some(dir), path, host: None, program: None, arguments, variables }
     }
 
     /// Gives processes that start from now on one argument more.
     pub fn add_argument(&mut self, argument: impl Into<OsString>) {
         self.arguments.push(argument.into());
+    }
+
+    /// Gives processes that start from now on a variable in their environment.
+    pub fn set_variable(&mut self, name: &'static str, value: impl Into<OsString>) {
+        self.variables.push((name, value.into()));
     }
 
     /// Has processes that start from now on run on this host of a [network](crate::network).
@@ -171,6 +178,7 @@ impl Site {
         };
         let mut child = command
             .args(&self.arguments)
+            .envs(self.variables.iter().cloned())
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(self.append_log())

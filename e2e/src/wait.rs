@@ -25,3 +25,18 @@ pub async fn eventually<T>(
     });
     found.await.unwrap_or_else(|_| panic!("waited {limit:?} in vain for {what}"))
 }
+
+/// Looks with `probe` until it succeeds, and returns what it found. For probes that cost much: it looks less often.
+///
+/// # Panics
+/// After `limit`, with what the probe has objected last.
+pub async fn until_ok<T>(limit: Duration, mut probe: impl AsyncFnMut() -> Result<T, String>) -> T {
+    let deadline = tokio::time::Instant::now() + limit;
+    loop {
+        match probe().await {
+            Ok(value) => return value,
+            Err(why) => assert!(tokio::time::Instant::now() < deadline, "after {limit:?}: {why}"),
+        }
+        tokio::time::sleep(5 * PAUSE).await;
+    }
+}

@@ -52,7 +52,7 @@ async fn output_against(node: &Node, program: &Path, arguments: &[&str]) -> (Str
 }
 
 /// The same against whatever listens there, with an access key, id and secret, that it accepts.
-async fn output_of(
+pub(crate) async fn output_of(
     program: &Path,
     arguments: &[&str],
     endpoint: &str,

@@ -26,6 +26,7 @@ mod pages;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod power_loss;
 mod random_operations;
+mod regions;
 mod released;
 mod rolling_restart;
 mod splits;

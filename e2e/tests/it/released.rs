@@ -5,7 +5,7 @@ pub(crate) mod admin;
 mod content;
 mod pack;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use stator_e2e::client::client;
 use stator_e2e::cluster::Cluster;
@@ -23,7 +23,17 @@ fn releases() -> Vec<PathBuf> {
     releases
 }
 
-fn folder() -> PathBuf {
+/// Starts the nodes of a cluster again, on the data of a release.
+pub(crate) async fn continue_from(release: &Path, cluster: &mut Cluster) {
+    for at in 0..cluster.size() {
+        cluster.stop(at).await;
+        std::fs::remove_dir_all(cluster.data(at)).expect("the files can go");
+        pack::unpack(&release.join(format!("node-{at}.tar.gz")), &cluster.data(at));
+    }
+    cluster.start_all_again().await;
+}
+
+pub(crate) fn folder() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("released")
 }
 
@@ -46,12 +56,7 @@ async fn the_data_of_a_node_of_every_release_is_whole_and_written_on() {
 async fn the_data_of_a_cluster_of_every_release_is_whole_and_so_is_its_admin_api() {
     for release in releases() {
         let mut cluster = Cluster::start(NODES).await;
-        for at in 0..cluster.size() {
-            cluster.stop(at).await;
-            std::fs::remove_dir_all(cluster.data(at)).expect("the files can go");
-            pack::unpack(&release.join(format!("node-{at}.tar.gz")), &cluster.data(at));
-        }
-        cluster.start_all_again().await;
+        continue_from(&release, &mut cluster).await;
         let clients = cluster.clients();
         let (first, address) = (clients.first(), cluster.addresses().first().copied());
         let (first, address) = (first.expect("a node"), address.expect("a node"));

@@ -69,8 +69,8 @@ async fn the_tour_of_the_readme_works_as_it_stands() {
     site.assert_quiet();
 }
 
-/// Runs the drill of a page, which prints this among other things.
-async fn run_drill(page: &str, printed: &str) {
+/// The commands of a page's drill and their output, which has this among other things.
+pub(crate) fn drill(page: &str, printed: &str) -> (String, String) {
     let page = fs::read_to_string(repository().join(page)).expect("it is there");
     let blocks = marked(&page, " drill");
     let all = |wanted: &str| -> String {
@@ -78,10 +78,14 @@ async fn run_drill(page: &str, printed: &str) {
         texts.map(|(_, text)| format!("{text}\n")).collect()
     };
     assert!(all("text").contains(printed), "the drill is found");
+    (all("sh"), all("text"))
+}
 
+async fn run_drill(page: &str, printed: &str) {
+    let (commands, expected) = drill(page, printed);
     let site = Site::new();
     let node = site.start().await;
-    assert_eq!(run_block(&node, "sh", &all("sh")).await, all("text"));
+    assert_eq!(run_block(&node, "sh", &commands).await, expected);
     site.assert_quiet();
 }
 

@@ -1,0 +1,92 @@
+//! Which settings of a table all its regions share, and which each has for itself.
+
+use aws_sdk_dynamodb::types::{IndexStatus, TableClass, TableDescription, Tag, TimeToLiveStatus};
+use serde_json::json;
+use stator_e2e::regions::{LIMIT, Security, State, Table, World, items};
+use stator_e2e::wait::until_ok;
+
+use super::{enable_expiry, new_index};
+
+fn has_index(table: &TableDescription) -> bool {
+    table.global_secondary_indexes().iter().any(|it| it.index_status == Some(IndexStatus::Active))
+}
+
+fn most_reads(table: &TableDescription) -> Option<i64> {
+    table.on_demand_throughput()?.max_read_request_units
+}
+
+async fn until_indexed(table: &Table, wanted: &[(&str, &str)]) {
+    until_ok(LIMIT, async || {
+        let found = table.scan(Some("by-value")).await?;
+        (found == items(wanted)).then_some(()).ok_or_else(|| format!("the index has {found:?}"))
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn indexes_expiry_class_and_billing_travel_and_tags_and_protection_do_not() {
+    let mut world = World::start(&[1, 1, 1], Security::Plain).await;
+    let [first, second] = world.global_table("orders").await;
+    first.put("kept", "old").await;
+    second.put("deleted", "old").await;
+    let arn = first.describe().await.table_arn.unwrap();
+    let tag = Tag::builder().key("team").value("shop").build().unwrap();
+    first.client.tag_resource().resource_arn(arn).tags(tag).send().await.unwrap();
+    first.update(json!({"DeletionProtectionEnabled": true})).await.unwrap();
+
+    // Different settings change on both sides of a broken link, and one on each side.
+    world.set_links(0, State::Broken);
+    let caps = |reads: i64| json!({"OnDemandThroughput": {"MaxReadRequestUnits": reads}});
+    for (table, update) in [
+        (&second, caps(7_000)),
+        (&second, new_index()),
+        (&first, json!({"TableClass": "STANDARD_INFREQUENT_ACCESS"})),
+        (&first, caps(9_000)),
+    ] {
+        table.until_described(|it| it.global_secondary_indexes().is_empty() || has_index(it)).await;
+        table.update(update).await.unwrap();
+    }
+    first.until_described(|_| true).await;
+    enable_expiry(&first).await;
+    world.set_links(0, State::Open);
+
+    let has_all = |table: &TableDescription| {
+        let class = table.table_class_summary().and_then(|it| it.table_class());
+        has_index(table)
+            && class == Some(&TableClass::StandardInfrequentAccess)
+            && most_reads(table) == Some(9_000)
+    };
+    first.until_described(has_all).await;
+    second.until_described(has_all).await;
+    second.put("kept", "new").await;
+    first.delete("deleted").await;
+    // A new replica begins with all of them.
+    first.add(2).await;
+    world.until_members("orders", &[0, 1, 2]).await;
+    let third = world.table(2, "orders");
+    third.until_described(has_all).await;
+    until_indexed(&first, &[("kept", "new")]).await;
+    for table in [&second, &third] {
+        until_indexed(table, &[("kept", "new")]).await;
+        let expiry = table.client.describe_time_to_live().table_name("orders").send().await;
+        let expiry = expiry.unwrap().time_to_live_description.unwrap();
+        assert_eq!(expiry.time_to_live_status, Some(TimeToLiveStatus::Enabled));
+        let described = table.describe().await;
+        assert_eq!(described.deletion_protection_enabled, Some(false));
+        let tags = table.client.list_tags_of_resource().set_resource_arn(described.table_arn);
+        assert_eq!(tags.send().await.unwrap().tags(), []);
+    }
+
+    let no_index = json!({"GlobalSecondaryIndexUpdates": [{"Delete": {"IndexName": "by-value"}}]});
+    third.update(no_index).await.unwrap();
+    for table in [&first, &second] {
+        table.until_described(|it| it.global_secondary_indexes().is_empty()).await;
+    }
+
+    // A protected table is not deleted from another region.
+    second.remove(0).await;
+    world.until_members("orders", &[1, 2]).await;
+    world.until_members("orders", &[0]).await;
+    assert_eq!(first.items().await, items(&[("kept", "new")]));
+    world.assert_sound();
+}
