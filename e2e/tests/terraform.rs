@@ -1,43 +1,70 @@
-//! Terraform and its provider for AWS, unmodified, manage tables, their recovery and their auto-scaling. `make test` leaves it out, for both have to be
+//! Terraform and its provider for AWS, unmodified, manage tables, their recovery, auto-scaling and replicas. `make test` leaves it out, for both have to be
 //! installed first: `.ci/accept terraform` does that.
 
 use std::env;
 use std::path::PathBuf;
 
+use serde_json::json;
 use stator_e2e::client::ACCESS_KEY;
 use stator_e2e::cluster::Cluster;
+use stator_e2e::regions::{Items, REGIONS, Security, World};
 use stator_e2e::run::evidence;
+use tempfile::TempDir;
 use tokio::process::Command;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn terraform_creates_changes_and_deletes_scaled_tables_and_then_plans_nothing() {
-    let installed = env::var_os("STATOR_TERRAFORM");
-    let installed = PathBuf::from(installed.expect("STATOR_TERRAFORM names a conda environment"));
-    let (mut cluster, folder) = (Cluster::start(3).await, tempfile::tempdir().unwrap());
-    let bucket = tempfile::tempdir().unwrap();
-    cluster.admin(0, &format!("object-store put default file://{}", bucket.path().display())).await;
-    std::fs::create_dir(bucket.path().join("lake")).unwrap();
-    let sources = concat!(env!("CARGO_MANIFEST_DIR"), "/clients/terraform/main.tf");
-    std::fs::copy(sources, folder.path().join("main.tf")).unwrap();
-    let endpoint = format!("http://{}", cluster.addresses()[0]);
-    let terraform = async |arguments: &[&str], units: &str| {
-        let mut command = Command::new(installed.join("bin/terraform"));
-        command.args(arguments).arg("-no-color").current_dir(&folder).env_clear().envs([
-            ("AWS_ENDPOINT_URL", &*endpoint),
+/// Terraform in a folder of its own, with one endpoint for all services and regions.
+struct Terraform {
+    folder: TempDir,
+    installed: PathBuf,
+    endpoint: String,
+    region: &'static str,
+}
+
+impl Terraform {
+    /// One that is ready to apply a file of `clients/terraform`.
+    async fn init(file: &str, cluster: &Cluster, region: &'static str) -> Self {
+        let installed = env::var_os("STATOR_TERRAFORM");
+        let installed =
+            PathBuf::from(installed.expect("STATOR_TERRAFORM names a conda environment"));
+        let folder = tempfile::tempdir().expect("there is room");
+        let source = format!("{}/clients/terraform/{file}", env!("CARGO_MANIFEST_DIR"));
+        std::fs::copy(source, folder.path().join("main.tf")).expect("it can be copied");
+        let plugins = format!("-plugin-dir={}/plugins", installed.display());
+        let endpoint = format!("http://{}", cluster.addresses().first().expect("it has nodes"));
+        let terraform = Self { folder, installed, endpoint, region };
+        terraform.run(&["init", &plugins], &[]).await;
+        terraform
+    }
+
+    /// Runs a command with these variables, and returns what it printed.
+    async fn run(&self, arguments: &[&str], variables: &[(&str, &str)]) -> String {
+        let mut command = Command::new(self.installed.join("bin/terraform"));
+        command.args(arguments).arg("-no-color").current_dir(&self.folder).env_clear().envs([
+            ("AWS_ENDPOINT_URL", &*self.endpoint),
             ("AWS_ACCESS_KEY_ID", ACCESS_KEY.0),
             ("AWS_SECRET_ACCESS_KEY", ACCESS_KEY.1),
-            ("AWS_REGION", "us-east-1"),
+            ("AWS_REGION", self.region),
             ("CHECKPOINT_DISABLE", "1"),
-            ("TF_VAR_stage", units),
-            ("TF_VAR_units", units),
         ]);
-        let output = command.env("HOME", folder.path()).kill_on_drop(true).output().await.unwrap();
+        command.envs(variables.iter().map(|(name, value)| (format!("TF_VAR_{name}"), value)));
+        let output = command.env("HOME", self.folder.path()).kill_on_drop(true).output().await;
+        let output = output.expect("it can be started");
         let printed =
             String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
         assert!(output.status.success(), "{arguments:?}: {printed}");
         printed
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn terraform_creates_changes_and_deletes_scaled_tables_and_then_plans_nothing() {
+    let (mut cluster, bucket) = (Cluster::start(3).await, tempfile::tempdir().unwrap());
+    cluster.admin(0, &format!("object-store put default file://{}", bucket.path().display())).await;
+    std::fs::create_dir(bucket.path().join("lake")).unwrap();
+    let program = Terraform::init("main.tf", &cluster, "us-east-1").await;
+    let terraform = async |arguments: &[&str], units: &str| {
+        program.run(arguments, &[("stage", units), ("units", units)]).await
     };
-    terraform(&["init", &format!("-plugin-dir={}/plugins", installed.display())], "").await;
     for (units, done) in [("10", "7 added, 0 changed"), ("5", "0 added, 6 changed")] {
         let printed = terraform(&["apply", "-auto-approve"], units).await;
         assert!(printed.contains(done), "{printed}");
@@ -64,4 +91,56 @@ async fn terraform_creates_changes_and_deletes_scaled_tables_and_then_plans_noth
     assert!(client.list_tables().send().await.unwrap().table_names().is_empty());
     evidence("terraform", &[("resources", &7), ("planned_after_apply", &0)]);
     cluster.assert_sound();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn terraform_adds_and_removes_replicas_through_one_endpoint_and_then_plans_nothing() {
+    let (mut world, bucket) =
+        (World::start(&[3, 1, 1], Security::Certificates).await, tempfile::tempdir().unwrap());
+    for at in 0..REGIONS.len() {
+        world[at]
+            .admin(0, &format!("object-store put default file://{}", bucket.path().display()))
+            .await;
+    }
+    let terraform = Terraform::init("replicas/main.tf", &world[0], REGIONS[0]).await;
+    let (first, mut written) = (world.table(0, "orders"), Items::new());
+    let steps = [("create", &[1][..]), ("add", &[1, 2]), ("remove", &[2]), ("add-again", &[1, 2])];
+    for (stage, replicas) in steps {
+        let regions = json!(replicas.iter().map(|at| REGIONS[*at]).collect::<Vec<_>>()).to_string();
+        let variables = [("stage", stage), ("regions", &regions)];
+        let printed = terraform.run(&["apply", "-auto-approve"], &variables).await;
+        let done = if stage == "create" {
+            "1 added, 0 changed, 0 destroyed"
+        } else {
+            "0 added, 1 changed, 0 destroyed"
+        };
+        assert!(printed.contains(done), "{printed}");
+        terraform.run(&["plan", "-detailed-exitcode"], &variables).await;
+        world.until_members("orders", &[&[0], replicas].concat()).await;
+        first.put(stage, "written").await;
+        written.insert(stage.to_owned(), "written".to_owned());
+        let streams = terraform.run(&["output", "-json"], &variables).await;
+        for at in [1, 2] {
+            let table = world.table(at, "orders");
+            if !replicas.contains(&at) {
+                table.until_gone().await;
+                continue;
+            }
+            table.until_items(&written).await;
+            let described = table.describe().await;
+            assert!(streams.contains(described.latest_stream_arn().unwrap()), "{streams}");
+            let tags = table.client.list_tags_of_resource().set_resource_arn(described.table_arn);
+            assert_eq!(tags.send().await.unwrap().tags()[0].value(), stage);
+        }
+    }
+    let variables = [("stage", "destroy"), ("regions", "[]")];
+    terraform.run(&["destroy", "-auto-approve"], &variables).await;
+    for at in 0..REGIONS.len() {
+        world.table(at, "orders").until_gone().await;
+    }
+    evidence(
+        "terraform-replicas",
+        &[("changes_of_replicas", &steps.len()), ("planned_after_apply", &0)],
+    );
+    world.assert_sound();
 }
