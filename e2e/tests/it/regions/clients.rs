@@ -10,6 +10,7 @@ use stator_e2e::site::binary;
 use crate::clients::{client_programs, output_of, repository};
 use crate::tour::drill;
 
+// Rule: replica.create
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn boto3_manages_replicas_unmodified() {
     let mut world = World::start(&[1, 1], Security::Plain).await;

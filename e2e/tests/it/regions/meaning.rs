@@ -10,6 +10,7 @@ use stator_e2e::wait::{eventually, until_ok};
 
 use super::{assert_has, enable_expiry};
 
+// Rule: replica.last-writer
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_later_write_wins_and_each_region_has_its_own_streams_and_transactions() {
     let mut world = World::start(&[1, 1], Security::Plain).await;

@@ -18,6 +18,7 @@ async fn check(table: &Table, members: Value, text: &str) {
     );
 }
 
+// Rule: replica.one-action, replica.exists, replica.unknown, replica.capacity, replica.stream, replica.in-use, replica.consistency
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn updates_of_replicas_are_refused_as_the_service_does() {
     let mut world = World::start(&[1, 1], Security::Plain).await;

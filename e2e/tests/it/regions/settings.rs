@@ -23,6 +23,7 @@ async fn until_indexed(table: &Table, wanted: &[(&str, &str)]) {
     .await;
 }
 
+// Rule: replica.settings
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn indexes_expiry_class_and_billing_travel_and_tags_and_protection_do_not() {
     let mut world = World::start(&[1, 1, 1], Security::Plain).await;

@@ -30,6 +30,7 @@ async fn a_cluster_is_believed_only_as_it_is_declared() {
     let tables = world.global_table("orders").await;
     clients_are_forwarded_only_if_they_are_accepted(&world).await;
     trust_is_taken_back(&world, &tables).await;
+    accepted_regions_limit_what_is_forwarded(&mut world).await;
     world.assert_sound();
 }
 
@@ -183,18 +184,16 @@ async fn trust_is_taken_back(world: &World, [first, second]: &[Table; 2]) {
     second.until_items(&all).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn accepted_regions_limit_what_is_forwarded() {
-    let mut world = World::start(&[1, 1], Security::Plain).await;
+async fn accepted_regions_limit_what_is_forwarded(world: &mut World) {
     let far = signed_for(&world.client(0), REGIONS[1]);
-    far.list_tables().send().await.unwrap();
+    far.list_tables().send().await.expect("it is forwarded");
     world[0].stop(0).await;
     let file = world[0].site(0).path().join("node.yaml");
-    let config = std::fs::read_to_string(&file).unwrap() + "acceptedRegions: [eu-west-1]\n";
-    std::fs::write(file, config).unwrap();
+    let config = std::fs::read_to_string(&file).expect("it is there");
+    std::fs::write(file, config + "acceptedRegions: [eu-west-1]\n").expect("it can be written");
     world[0].start_again(0).await;
-    let refused = far.list_tables().send().await.map_err(refusal).unwrap_err();
+    let refused = far.list_tables().send().await.map_err(refusal).expect_err("it is not listed");
     assert_has(&refused, "Credential should be scoped to a valid region, not 'us-west-2'");
-    // What the other region forwards was signed for this one.
-    signed_for(&world.client(1), REGIONS[0]).list_tables().send().await.unwrap();
+    let forwarded = signed_for(&world.client(1), REGIONS[0]).list_tables().send().await;
+    forwarded.expect("what the other region forwards is signed for this one");
 }
