@@ -274,13 +274,11 @@ impl Replication {
             let member = self.member(region).filter(|_| !crate::planted!(TieByArrival));
             (at, member.map(|it| (&it.region, it.life)), is_delete)
         };
-        match found {
-            Some(found) => rank(write) > rank(found),
-            // It has come before, and its tombstone is dropped.
-            None => {
-                write.is_delete || write.stamp.at > self.horizon || crate::planted!(LatePutTaken)
-            }
-        }
+        // IMPORTANT: whatever is found. The put has come before, and the tombstone that stood against it may be dropped. One that is
+        // found may be of an earlier delete that has come again.
+        let is_late = !write.is_delete && write.stamp.at <= self.horizon;
+        (!is_late || crate::planted!(LatePutTaken))
+            && found.is_none_or(|found| rank(write) > rank(found))
     }
 
     /// Has a region join.

@@ -46,6 +46,8 @@ fn a_put_from_below_the_horizon_brings_nothing_back() {
     a.horizon = Timestamp::from_bits(10);
     let takes = |at, is_delete| a.takes(write(&a, at, "b", is_delete), None);
     assert_eq!([takes(10, false), takes(11, false), takes(10, true)], [false, true, true]);
+    let repeated_delete = write(&a, 9, "c", true);
+    assert!(!a.takes(write(&a, 10, "b", false), Some(repeated_delete)));
 }
 
 #[test]
