@@ -148,8 +148,26 @@ pub fn view_of(name: u64, views: u64) -> &'static str {
 /// The name of a global index that comes and goes.
 pub const LATER: &str = "later";
 
-/// That index, as UpdateTable makes it.
-pub fn later_index() -> Value {
+/// The body of the UpdateTable that makes that index, or deletes it.
+pub fn later_update(table: &str, is_made: bool) -> Value {
+    match is_made {
+        true => json!({
+            "TableName": table,
+            "AttributeDefinitions": [
+                { "AttributeName": "turn", "AttributeType": "S" },
+                { "AttributeName": "write", "AttributeType": "N" },
+                { "AttributeName": "pk", "AttributeType": "S" },
+            ],
+            "GlobalSecondaryIndexUpdates": [{ "Create": later_index() }],
+        }),
+        false => json!({
+            "TableName": table,
+            "GlobalSecondaryIndexUpdates": [{ "Delete": { "IndexName": LATER } }],
+        }),
+    }
+}
+
+fn later_index() -> Value {
     json!({
         "IndexName": LATER,
         "KeySchema": [

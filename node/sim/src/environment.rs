@@ -16,7 +16,8 @@ use futures_util::future::select;
 use stator_archive::{Bucket, BucketError, Scratch};
 use stator_coordinator::{Calls, Environment, Lost, Noted, Question, Settings, Shared, within};
 use stator_model::{
-    DEFAULT_STORE, NodeId, ObjectStore, PartitionId, StartNumber, TableId, Timestamp, UnixMillis,
+    DEFAULT_STORE, NodeId, ObjectStore, PartitionId, RemoteCluster, StartNumber, TableId,
+    Timestamp, UnixMillis,
 };
 use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
@@ -25,6 +26,7 @@ use stator_store::{Engine, MemoryEngine};
 
 use crate::owner::Statement;
 use crate::random::Random;
+use crate::regions::Port;
 use crate::stores::Stores;
 use crate::task::{Parts, Pause};
 use crate::tuning::Tuning;
@@ -85,6 +87,9 @@ impl About {
     }
 }
 
+/// What outlives a process: its store, object stores and a port for other regions if the world has any, and its settings.
+pub type Equipment = (MemoryEngine, Option<Arc<Stores>>, Option<Arc<Port>>, Arc<Tuning>);
+
 /// See the module.
 pub struct Surroundings {
     id: NodeId,
@@ -94,6 +99,7 @@ pub struct Surroundings {
     shared: Shared,
     calls: Calls,
     stores: Option<Arc<Stores>>,
+    port: Option<Arc<Port>>,
     tuning: Arc<Tuning>,
     inner: Mutex<Inner>,
 }
@@ -118,7 +124,7 @@ impl Surroundings {
     /// Those of a process that begins.
     pub fn new(
         (id, has_peers): (NodeId, bool),
-        (engine, stores, tuning): (MemoryEngine, Option<Arc<Stores>>, Arc<Tuning>),
+        (engine, stores, port, tuning): Equipment,
         (now, random): (Now, Random),
     ) -> Arc<Self> {
         let calls = Calls::new(random.clone().bits());
@@ -135,12 +141,23 @@ impl Surroundings {
             traces: Traces::default(),
         };
         let service = ServiceInfo {
-            region: "local".to_owned(),
+            region: port.as_ref().map_or("local", |port| port.region).to_owned(),
             account: "000000000000".to_owned(),
             takes_encryption: false,
         };
         let (shared, inner) = (Shared::default(), Mutex::new(inner));
-        Arc::new(Self { id, has_peers, service, engine, shared, calls, stores, tuning, inner })
+        Arc::new(Self {
+            id,
+            has_peers,
+            service,
+            engine,
+            shared,
+            calls,
+            stores,
+            port,
+            tuning,
+            inner,
+        })
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
@@ -340,11 +357,14 @@ impl Environment for Surroundings {
 
     async fn ask_region(
         &self,
-        _: &stator_model::RemoteCluster,
-        _: Bytes,
-        _: Duration,
+        remote: &RemoteCluster,
+        bytes: Bytes,
+        limit: Duration,
     ) -> Result<Bytes, String> {
-        Err("the world has one cluster".to_owned())
+        let port = self.port.as_ref().ok_or("the world has one cluster")?;
+        self.nap().await;
+        let answer = within(self, limit, port.ask(remote, bytes)).await;
+        answer.and_then(Result::ok).ok_or_else(|| format!("{} does not answer", remote.region))
     }
 
     fn own_store(&self) -> Option<Arc<ObjectStore>> {

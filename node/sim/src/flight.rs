@@ -10,8 +10,8 @@ use stator_coordinator::items::Sent;
 use stator_coordinator::operators::{self, Order};
 use stator_coordinator::transactions::Finishing;
 use stator_coordinator::{
-    Environment as _, Question, expiry, held, indexes, items, loads, serve, splits, tables,
-    throughput, transactions, upkeep,
+    Environment as _, Question, expiry, held, indexes, items, loads, regions, serve, splits,
+    tables, throughput, transactions, upkeep,
 };
 use stator_model::{Expiry, NodeId, PartitionId, TableId};
 use stator_operation::feed::Feed;
@@ -40,7 +40,11 @@ impl Flight {
     }
 }
 
-async fn answer(
+/// Answers a request of a client.
+///
+/// # Errors
+/// What the client gets instead.
+pub async fn answer(
     here: Arc<Surroundings>,
     request: Request,
     (operation, body): (Operation, Vec<u8>),
@@ -134,7 +138,7 @@ async fn serve(here: Arc<Surroundings>, from: NodeId, question: Question, bytes:
         Question::Catalog => serve::catalog(here).await,
         Question::Units => throughput::answer(here, from, &bytes),
         Question::Archive => archive::answer(here, &bytes).await,
-        Question::Regions => stator_coordinator::regions::answer_node(here, from, bytes).await,
+        Question::Regions => regions::answer_node(here, from, bytes).await,
         Question::Transactions => transactions::answer(here, &bytes).await,
         Question::Held => held::answer(here, &bytes),
         Question::Loads => loads::answer(here, &bytes),
@@ -180,6 +184,12 @@ pub enum Purpose {
     Abandoned,
     /// Rows of transactions that have had their time are deleted.
     Rows,
+    /// Something is done for a global table.
+    Regions(regions::Work),
+    /// Another region has asked for something.
+    OtherRegion,
+    /// A client writes to a global table.
+    Client,
 }
 
 impl Purpose {
@@ -190,7 +200,8 @@ impl Purpose {
 }
 
 impl OwnTask {
-    fn new(purpose: Purpose, work: impl Future<Output = bool> + Send + 'static) -> Self {
+    /// Work that has not begun.
+    pub fn new(purpose: Purpose, work: impl Future<Output = bool> + Send + 'static) -> Self {
         Self { purpose, task: Task::new(work), naps: 0 }
     }
 
@@ -270,6 +281,15 @@ impl OwnTask {
             false
         };
         Self::new(Purpose::Archive(work), run)
+    }
+
+    /// Work for a global table.
+    pub fn regions(here: Arc<Surroundings>, work: regions::Work) -> Self {
+        let run = async move {
+            regions::run(&*here, work).await;
+            false
+        };
+        Self::new(Purpose::Regions(work), run)
     }
 
     /// What the owner of the tables asks for.

@@ -17,6 +17,7 @@ pub mod names;
 pub mod prefixes;
 pub mod progress;
 pub mod ranges;
+pub mod regions;
 pub mod registers;
 pub mod replicas;
 pub mod serial;

@@ -10,7 +10,7 @@
 //! whether it can be), [`invariants`] (what must hold). [`run`] makes one run, [`replay`] one with a trace.
 //! Transactions write and read [`lists`]. How nodes are set says [`tuning`].
 //! Where tables are archived there are [`stores`] in a [`bucket`], and an [`owner`] that asks for backups and restores.
-//! [`forming`] is a smaller world, of nodes that are no cluster yet.
+//! [`forming`] is a smaller world, of nodes that are no cluster yet; [`regions`] a larger one, of several clusters with a global table.
 //!
 //! Survives nothing and must never be used outside tests.
 
@@ -33,6 +33,7 @@ pub mod owner;
 pub mod plan;
 pub mod process;
 pub mod random;
+pub mod regions;
 pub mod run;
 pub mod stores;
 pub mod task;

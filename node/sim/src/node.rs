@@ -18,6 +18,7 @@ use crate::linear::Moment;
 use crate::plan::{Doom, Loss, Moment as Instant, Plan};
 use crate::process::{Actor, Death, Machine, Process};
 use crate::random::Random;
+use crate::regions::Port;
 use crate::stores::Stores;
 use crate::tuning::Tuning;
 
@@ -135,7 +136,7 @@ impl Node {
         &mut self,
         doom: Option<(Doom, Loss)>,
         (cluster, plan): ([u8; 16], &Plan),
-        (stores, tuning): (Option<Arc<Stores>>, Arc<Tuning>),
+        (stores, port, tuning): (Option<Arc<Stores>>, Option<Arc<Port>>, Arc<Tuning>),
         (time, moment): (u64, Moment),
         random: &mut Random,
     ) -> Result<(), Death> {
@@ -150,7 +151,7 @@ impl Node {
         let around = (self.id, self.has_peers);
         let around = Surroundings::new(
             around,
-            (self.engine.clone(), stores, tuning),
+            (self.engine.clone(), stores, port, tuning),
             (self.now(time), random.fork()),
         );
         let machine = Machine {

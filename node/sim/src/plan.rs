@@ -3,11 +3,13 @@
 use stator_replica::{KEEP, LONGEST_ENTRY};
 
 pub use self::archive::{ArchivePlan, Faults};
+pub use self::regions::{RegionsPlan, ReplicationPlan};
 pub use self::transactions::{Step, TransactionPlan};
 use crate::disk::{Aim, Fault, Operation, Phase};
 use crate::random::Random;
 
 mod archive;
+mod regions;
 mod transactions;
 
 /// A run.
@@ -75,6 +77,8 @@ pub struct Plan {
     pub archive: Option<ArchivePlan>,
     /// How transactions are used, if they are.
     pub transactions: Option<TransactionPlan>,
+    /// How tables are replicated to other regions, if there are any.
+    pub replication: Option<ReplicationPlan>,
     /// Whether it is one of the runs that are [for them](Self::contended).
     pub is_contended: bool,
 }
@@ -252,6 +256,7 @@ impl Plan {
             views: 0,
             archive: None,
             transactions: None,
+            replication: None,
             is_contended: false,
         }
         .with_short_entries()

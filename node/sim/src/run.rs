@@ -51,9 +51,9 @@ pub fn replay(plan: &Plan) -> Result<(Summary, Vec<String>), Box<Failure>> {
     traced(plan, Trace::kept())
 }
 
-fn traced(plan: &Plan, mut trace: Trace) -> Result<(Summary, Vec<String>), Box<Failure>> {
-    let violation = match caught(|| World::new(plan, &mut trace).run()) {
-        Ok(summary) => return Ok((summary, trace.lines().to_vec())),
+fn traced(plan: &Plan, trace: Trace) -> Result<(Summary, Vec<String>), Box<Failure>> {
+    let violation = match caught(|| World::new(plan, trace.clone()).run()) {
+        Ok(summary) => return Ok((summary, trace.take_lines())),
         Err(violation) => violation,
     };
     let tests = match plan.steer {
@@ -65,7 +65,7 @@ fn traced(plan: &Plan, mut trace: Trace) -> Result<(Summary, Vec<String>), Box<F
         None if plan.nodes > 1 => "clusters_find_nothing",
         None => "seeds",
     };
-    Err(Box::new(Failure { seed: plan.seed, tests, violation, trace: trace.lines().to_vec() }))
+    Err(Box::new(Failure { seed: plan.seed, tests, violation, trace: trace.take_lines() }))
 }
 
 /// A panic is a violation too.

@@ -1,33 +1,43 @@
 //! What happened, step by step, for the replay of a seed.
 
+use std::cell::RefCell;
 use std::fmt::Arguments;
+use std::rc::Rc;
 
 /// Collects lines, or nothing: runs by the thousand must not pay for what is never read.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Trace {
-    lines: Option<Vec<String>>,
+    lines: Option<Rc<RefCell<Vec<String>>>>,
+    /// What each line begins with.
+    prefix: String,
 }
 
 impl Trace {
     /// Keeps nothing.
-    pub const fn silent() -> Self {
-        Self { lines: None }
+    pub fn silent() -> Self {
+        Self::default()
     }
 
     /// Keeps every line.
-    pub const fn kept() -> Self {
-        Self { lines: Some(Vec::new()) }
+    pub fn kept() -> Self {
+        Self { lines: Some(Rc::default()), ..Self::default() }
+    }
+
+    /// Adds to the same lines, and begins each with the name of a region.
+    #[must_use]
+    pub fn of_region(&self, name: &str) -> Self {
+        Self { prefix: format!("{name}: "), ..self.clone() }
     }
 
     /// Notes a line.
-    pub fn note(&mut self, line: Arguments<'_>) {
-        if let Some(lines) = &mut self.lines {
-            lines.push(line.to_string());
+    pub fn note(&self, line: Arguments<'_>) {
+        if let Some(lines) = &self.lines {
+            lines.borrow_mut().push(format!("{}{line}", self.prefix));
         }
     }
 
-    /// The lines.
-    pub fn lines(&self) -> &[String] {
-        self.lines.as_deref().unwrap_or_default()
+    /// Takes the lines out.
+    pub fn take_lines(&self) -> Vec<String> {
+        self.lines.as_deref().map(RefCell::take).unwrap_or_default()
     }
 }

@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use stator_coordinator::Settings;
 use stator_coordinator::archive::ArchiveSettings;
+use stator_coordinator::regions::RegionSettings;
 use stator_coordinator::transactions::TransactionSettings;
 use stator_replica::STALENESS;
 
 use crate::plan::Plan;
 
 /// Longer than any run, however its clocks jump.
-const FOR_EVER: Duration = Duration::from_secs(10_000 * 60 * 60);
+pub const FOR_EVER: Duration = Duration::from_secs(10_000 * 60 * 60);
 
 /// Little at one time, so that much takes several goes.
 const SETTINGS: Settings = Settings {
@@ -27,7 +28,7 @@ const SETTINGS: Settings = Settings {
     many_records: 1,
     archive: ArchiveSettings::SERVER,
     transactions: TransactionSettings::SERVER,
-    regions: stator_coordinator::regions::RegionSettings::SERVER,
+    regions: RegionSettings::SERVER,
 };
 
 /// See the module. All nodes share it with the world.
@@ -46,6 +47,10 @@ impl Tuning {
     pub fn new(plan: &Plan) -> Self {
         let transactions = plan.transactions.map_or(SETTINGS.transactions, |it| it.settings);
         let mut troubled = Settings { transactions, ..SETTINGS };
+        if let Some(plan) = plan.replication {
+            (troubled.regions, troubled.changes_kept) = (plan.settings, plan.changes_kept);
+            troubled.fed_at_once = plan.shipped_at_once;
+        }
         let mut calm = troubled;
         if let Some(plan) = plan.archive {
             troubled.changes_kept = plan.changes_kept.unwrap_or(FOR_EVER);

@@ -14,6 +14,7 @@ mod calls;
 mod lists;
 mod messages;
 mod own;
+mod region;
 mod rest;
 mod short;
 mod summary;
@@ -31,6 +32,8 @@ use stator_protocol::ErrorCode;
 
 use self::archive::Archived;
 use self::lists::{ListClient, ListRequest};
+use self::region::Region;
+pub use self::region::Went;
 pub use self::summary::Summary;
 use self::weights::Weights;
 use crate::client::{self, Call};
@@ -51,7 +54,7 @@ use crate::violation::{Verdict, Violation};
 pub struct World<'a> {
     plan: &'a Plan,
     random: Random,
-    trace: &'a mut Trace,
+    trace: Trace,
     moment: Moment,
     /// True milliseconds since the run began.
     time: u64,
@@ -75,6 +78,8 @@ pub struct World<'a> {
     staleness: staleness::Watch,
     /// `None`: no table is archived.
     archived: Option<Archived>,
+    /// `None`: there is no other cluster.
+    region: Option<Region>,
     /// Nodes that were away, and since when.
     away: BTreeSet<(NodeId, UnixMillis)>,
     writes: u64,
@@ -120,7 +125,7 @@ impl From<Violation> for Fallen {
 
 impl<'a> World<'a> {
     /// The world of this plan, before anything happened.
-    pub fn new(plan: &'a Plan, trace: &'a mut Trace) -> Self {
+    pub fn new(plan: &'a Plan, trace: Trace) -> Self {
         let mut random = Random::new(plan.seed);
         let cluster = random.secret();
         let list_clients = plan.transactions.map_or(0, |it| it.clients);
@@ -147,6 +152,7 @@ impl<'a> World<'a> {
             epochs: epochs::Watch::default(),
             staleness: staleness::Watch::default(),
             archived: plan.archive.map(|archive| Archived::new(archive, cluster, &mut random)),
+            region: None,
             away: BTreeSet::new(),
             writes: 0,
             flights: 0,
@@ -206,6 +212,11 @@ impl<'a> World<'a> {
         self.nodes.len() > 1
     }
 
+    /// Whether anything goes on while a node is down: other nodes, or other clusters.
+    fn is_one_of_several(&self) -> bool {
+        self.has_peers() || self.region.is_some()
+    }
+
     /// Lets nodes live and die. One that is alone dies as often as planned; several live for as many steps
     /// as planned, in which some of them die.
     fn live(&mut self) -> Verdict {
@@ -245,9 +256,9 @@ impl<'a> World<'a> {
             return Ok(());
         }
         // One of several may also be doomed at any time later: see `trouble`.
-        let is_doomed = self.dooms > 0 && (!self.has_peers() || self.random.chance(1, 4));
+        let is_doomed = self.dooms > 0 && (!self.is_one_of_several() || self.random.chance(1, 4));
         let doom = is_doomed.then(|| self.plan.doom(&mut self.random));
-        if !is_doomed && !self.has_peers() {
+        if !is_doomed && !self.is_one_of_several() {
             return Ok(());
         }
         self.dooms -= u64::from(is_doomed);
@@ -287,7 +298,8 @@ impl<'a> World<'a> {
     fn start(&mut self, at: usize, doom: Option<(Doom, Loss)>) -> Result<(), Death> {
         let stores = self.archived.as_ref().map(|it| Arc::clone(&it.stores));
         let (cluster, when) = ((self.cluster, self.plan), (self.time, self.moment));
-        let shared = (stores, Arc::clone(&self.tuning));
+        let port = self.region.as_ref().map(|it| Arc::clone(&it.port));
+        let shared = (stores, port, Arc::clone(&self.tuning));
         let Some(node) = self.nodes.get_mut(at) else { return Ok(()) };
         node.start(doom, cluster, shared, when, &mut self.random)?;
         self.trace.note(format_args!("{} n{} starts", self.moment, at + 1));
@@ -338,7 +350,7 @@ impl<'a> World<'a> {
         self.trace.note(format_args!("{} n{} dies of {cause}", self.moment, at + 1));
         *self.summary.deaths.entry(cause).or_default() += 1;
         self.crash(at, loss);
-        if self.has_peers() {
+        if self.is_one_of_several() {
             // Now and then the others go down with it.
             let (all, most) =
                 (self.random.chance(1, 6), if self.random.chance(1, 3) { 8_000 } else { 500 });

@@ -16,7 +16,7 @@ use std::sync::{Mutex, PoisonError};
 
 use stator_model::planted::{Defect, arm};
 use stator_sim::violation::Violation;
-use stator_sim::{Plan, forming, replay, run, units};
+use stator_sim::{Plan, forming, regions, replay, run, units};
 
 /// Seeds of each world that are tried. Every day there are fewer, and all defects were found by 2,000; what a
 /// change of the program moves beyond them is no reason to fail.
@@ -29,8 +29,9 @@ Whoever looks for defects must find them, or proves nothing. So each of these ca
 rule, at the place where that rule is kept; there the code says `planted!(Name)`. Only a build with `--cfg planted` has
 them, never a release. `make planted` arms one after the other and runs the simulator until a check finds it.
 
-The last column names the run and its seed: a single node, a cluster, nodes that are forming a cluster, or the units of a
-table. `archived` runs have archived tables, `contended` runs little but transactions, and `plain` runs no transactions.
+The last column names the run and its seed: a single node, a cluster, nodes that are forming a cluster, the units of a
+table, or clusters in several regions.
+`archived` runs have archived tables, `contended` runs little but transactions, and `plain` runs no transactions.
 `stopped` means that the node ended itself, by a check of its own, although nothing had failed; `panic` that an
 assertion in it did not hold; `replies` that a client got what cannot be; `forming` that there were two clusters, or
 none; `units` that a table got too many, or too few. Every other check is explained in the file of its name in
@@ -53,11 +54,12 @@ enum World {
     PlainCluster,
     ArchivedNode,
     ArchivedCluster,
+    Regions,
 }
 
 impl World {
     /// All of them; those first that take least.
-    const ALL: [Self; 10] = [
+    const ALL: [Self; 11] = [
         Self::Forming,
         Self::Units,
         Self::Node,
@@ -68,6 +70,7 @@ impl World {
         Self::ContendedCluster,
         Self::PlainNode,
         Self::PlainCluster,
+        Self::Regions,
     ];
 
     const fn name(self) -> &'static str {
@@ -82,12 +85,13 @@ impl World {
             Self::PlainCluster => "plain-cluster",
             Self::ArchivedNode => "archived-node",
             Self::ArchivedCluster => "archived-cluster",
+            Self::Regions => "regions",
         }
     }
 
     fn plan(self, seed: u64) -> Option<Plan> {
         match self {
-            Self::Forming | Self::Units => None,
+            Self::Forming | Self::Units | Self::Regions => None,
             Self::Node => Some(Plan::drawn(seed)),
             Self::Cluster => Some(Plan::cluster(seed)),
             Self::ContendedNode => Some(Plan::contended(seed)),
@@ -112,6 +116,7 @@ impl Finding {
     fn by(defect: Defect, world: World, seed: u64) -> Option<Self> {
         let violation = match world.plan(seed) {
             None if world == World::Units => units::run(seed).err(),
+            None if world == World::Regions => regions::run(seed).err().map(|it| it.violation),
             None => forming::run(seed).err(),
             Some(plan) => run(&plan).err().map(|failure| failure.violation),
         };
@@ -141,8 +146,12 @@ fn remembered(page: &str, defect: Defect) -> Option<(World, u64)> {
 /// Arms the defect in this thread and runs seeds until one finds it.
 fn search(page: &str, defect: Defect) -> Option<Finding> {
     arm(Some(defect));
-    let all = (0..SEEDS).flat_map(|seed| World::ALL.map(|world| (world, seed)));
-    let mut runs = remembered(page, defect).into_iter().chain(all);
+    let last = remembered(page, defect);
+    // Other worlds have no global table.
+    let is_global = last.is_some_and(|(world, _)| world == World::Regions);
+    let worlds = if is_global { &[World::Regions][..] } else { &World::ALL };
+    let all = (0..SEEDS).flat_map(|seed| worlds.iter().map(move |world| (*world, seed)));
+    let mut runs = last.into_iter().chain(all);
     let found = runs.find_map(|(world, seed)| Finding::by(defect, world, seed));
     arm(None);
     found
@@ -219,10 +228,14 @@ fn every_planted_defect_is_found() {
 /// Prints the run.
 fn show(found: &Finding) {
     arm(Some(found.defect));
-    let replayed = found.world.plan(found.seed).map(|plan| replay(&plan));
+    let replayed = match found.world.plan(found.seed) {
+        None if found.world == World::Regions => regions::replay(found.seed).err(),
+        None => None,
+        Some(plan) => replay(&plan).err(),
+    };
     arm(None);
     match replayed {
-        Some(Err(failure)) => println!("{failure}"),
-        Some(Ok(_)) | None => println!("{}", found.violation),
+        Some(failure) => println!("{failure}"),
+        None => println!("{}", found.violation),
     }
 }

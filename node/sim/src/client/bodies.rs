@@ -110,19 +110,7 @@ impl Ask {
                             "StreamViewType": enabled.then_some(view),
                         },
                     }),
-                    Setting::Indexed(true) => json!({
-                        "TableName": name,
-                        "AttributeDefinitions": [
-                            { "AttributeName": "turn", "AttributeType": "S" },
-                            { "AttributeName": "write", "AttributeType": "N" },
-                            { "AttributeName": "pk", "AttributeType": "S" },
-                        ],
-                        "GlobalSecondaryIndexUpdates": [{ "Create": content::later_index() }],
-                    }),
-                    Setting::Indexed(false) => json!({
-                        "TableName": name,
-                        "GlobalSecondaryIndexUpdates": [{ "Delete": { "IndexName": content::LATER } }],
-                    }),
+                    Setting::Indexed(is_made) => content::later_update(&name, is_made),
                     Setting::Units(0) => {
                         json!({ "TableName": name, "BillingMode": "PAY_PER_REQUEST" })
                     }

@@ -5,6 +5,8 @@
 //! Where a stream shows less than whole items, records hold no more once all indexes have applied them: then only whether there was an item is
 //! compared.
 //!
+//! In a global table a write that changes nothing has a record for other regions, and the same item from another region has none.
+//!
 //! Shards follow each other without a gap, and each says which one it follows.
 //!
 //! The change log of a partition that was split off begins in that of its parent.
@@ -15,8 +17,8 @@ use std::collections::BTreeMap;
 
 use stator_model::binary::BinaryItem;
 use stator_model::{
-    KeyRange, Location, PartitionId, Shard, Stream, StreamView, TableDescription, TableStatus,
-    Timestamp, UnixMillis, is_same_item, to_item,
+    AttributeValue, KeyRange, Location, PartitionId, RegionId, Shard, Stream, StreamView,
+    TableDescription, TableStatus, Timestamp, UnixMillis, is_same_item, to_item,
 };
 use stator_replica::Published;
 use stator_store::keys::{self, Key};
@@ -24,6 +26,7 @@ use stator_store::state::PartitionState;
 use stator_store::{ChangeRecord, Engine, StoredItem, own_entries, shard};
 
 use super::agreement::Site;
+use super::regions::NUMBER;
 use crate::violation::{Verdict, Violation, ensure};
 
 const NAME: &str = "change_log";
@@ -68,7 +71,7 @@ pub fn hold(sites: &[Site<'_>], horizon: Timestamp) -> Verdict {
             let is_explained = match last.map(|(_, record)| &record.new) {
                 Some(Some(new)) => is_same_item(new, item) || !content.whole.contains(&open.stream),
                 Some(None) => false,
-                None => item.header().timestamp <= began,
+                None => item.header().timestamp <= began || may_be_written_again(item),
             };
             ensure(is_explained, NAME, || seen(format!("{item:?} is not what {last:?} left")))?;
         }
@@ -81,6 +84,13 @@ pub fn hold(sites: &[Site<'_>], horizon: Timestamp) -> Verdict {
         }
     }
     Ok(())
+}
+
+/// Whether the same item may have been written once more, which moves its stamp and need not leave a record.
+fn may_be_written_again(item: &StoredItem) -> bool {
+    let is_zero =
+        |it: &AttributeValue| matches!(it, AttributeValue::N(it) if it.to_string() == "0");
+    item.header().origin != RegionId::HERE || item.to_item().get(NUMBER).is_some_and(is_zero)
 }
 
 fn broken(error: &dyn std::fmt::Display) -> Violation {
@@ -162,10 +172,12 @@ impl Content {
         match Key::parse(key)? {
             Key::Item(location) => _ = self.items.insert(location, StoredItem::parse(value)?),
             Key::ChangeRecord(_, at) => {
-                let record = ChangeRecord::decode(&value)?;
+                let mut record = ChangeRecord::decode(&value)?;
                 let image: Option<&BinaryItem> = record.new.as_ref().or(record.old.as_ref());
                 let key = image.and_then(|image| table.key_schema.item_key(&to_item(image)).ok());
                 let key = key.expect("a record has the key of its item");
+                // The delete of a missing item has its key for an old image.
+                record.old.take_if(|_| record.regions.is_unchanged && record.new.is_none());
                 self.changes
                     .entry(key.location(&table.hash_secret))
                     .or_default()
@@ -202,8 +214,10 @@ impl Content {
         let is_shown = |(at, _): &&(Timestamp, ChangeRecord)| {
             self.stream_at(*at).is_some_and(|stream| self.whole.contains(&stream))
         };
-        if let Some((at, record)) = changes.iter().filter(is_shown).find(is_none) {
-            return Err(format!("{record:?} at {at} changed nothing"));
+        let is_wrong =
+            |change: &&(_, ChangeRecord)| is_none(change) != change.1.regions.is_unchanged;
+        if let Some((at, record)) = changes.iter().filter(is_shown).find(is_wrong) {
+            return Err(format!("{record:?} at {at} is wrong about whether it changed anything"));
         }
         for [(before, left), (at, record)] in changes.array_windows() {
             let is_same = match (&left.new, &record.old) {

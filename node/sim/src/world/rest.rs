@@ -70,7 +70,7 @@ impl World<'_> {
     }
 
     /// Nothing goes wrong from here on, and every node runs.
-    fn calm_down(&mut self) -> Verdict {
+    pub(super) fn calm_down(&mut self) -> Verdict {
         self.trace.note(format_args!("{} --- nothing goes wrong from here on", self.moment));
         (self.is_calm, self.weather) = (true, Weather::CALM);
         self.weights = Weights::even();
@@ -220,7 +220,7 @@ impl World<'_> {
 
     /// Has all go that has expired, and all changes that have had their time: there is no end to that by itself, as there is to what
     /// clients ask.
-    fn expire_everything(&mut self) -> Verdict {
+    pub(super) fn expire_everything(&mut self) -> Verdict {
         // A node looks at the partitions that it leads at that moment. While one changes its leader, no node may look at it.
         let mut idle = 0;
         for _ in 0..EXPIRY_ROUNDS {
@@ -296,7 +296,7 @@ impl World<'_> {
         Err(progress::stuck(&format!("{ask:?} is not answered")))
     }
 
-    fn check_at_rest(&mut self) -> Verdict {
+    pub(super) fn check_at_rest(&mut self) -> Verdict {
         change_log::hold(&self.sites(), self.forgotten())?;
         for node in &self.nodes {
             let Some(process) = &node.process else { continue };

@@ -184,7 +184,7 @@ impl World<'_> {
     }
 
     /// An operator has a partition split, by what some node shows.
-    pub(super) fn split(&mut self) {
+    pub fn split(&mut self) {
         let seen_at = self.random.place(self.nodes.len());
         let process = self.nodes.get(seen_at).and_then(|node| node.process.as_ref());
         let Some(catalog) = process.map(|process| Arc::clone(&process.picture.catalog)) else {

@@ -65,7 +65,7 @@ impl World<'_> {
         if messages > 0 {
             turns.push((Turn::Message(messages), weights.messages));
         }
-        if turns.is_empty() && self.has_peers() {
+        if turns.is_empty() && self.is_one_of_several() {
             return Turn::Idle;
         }
         turns.extend([
@@ -97,7 +97,7 @@ impl World<'_> {
             }
             Turn::Time => {
                 // Time goes by for several nodes when none has anything to do: see `Turn::Idle`.
-                let often = if self.has_peers() { 100 } else { 10 };
+                let often = if self.is_one_of_several() { 100 } else { 10 };
                 let most = if self.random.chance(1, often) { 200 } else { 4 };
                 self.time += self.random.below(most);
                 Ok(())
@@ -174,14 +174,16 @@ impl World<'_> {
         if has_changed || actor == Actor::Upkeep {
             self.follow_picture(at);
             self.follow_archive(at);
+            self.follow_regions(at);
         }
         // There is no end to it by itself: see `expire_everything`.
-        if actor == Actor::Upkeep && !self.is_calm {
+        if actor == Actor::Upkeep && (!self.is_calm || self.is_linked()) {
             self.keep_up(at);
         }
         if actor == Actor::Upkeep {
             self.end_abandoned(at);
         }
+        self.report_entries(&effects);
         self.note_effects(at, effects)?;
         if has_destroyed && !self.is_calm && self.random.chance(1, 4) {
             // Those that stay lose power, and with it whatever they do not know for certain.

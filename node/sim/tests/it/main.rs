@@ -5,6 +5,7 @@ mod clusters;
 mod contended;
 mod crash_points;
 mod forming;
+mod regions;
 mod seeds;
 mod short_lives;
 mod units;

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use stator_sim::invariants::transactions::Figures;
-use stator_sim::{Plan, Summary, replay, run};
+use stator_sim::{Failure, Plan, Summary, replay, run};
 
 use crate::number;
 
@@ -41,11 +41,20 @@ fn add(sum: &mut Summary, one: &Summary) {
     }
 }
 
+/// Makes the runs of these plans: see [`sum_of`].
+pub(crate) fn run_all(cases: u64, plan: fn(u64) -> Plan) -> Summary {
+    sum_of(cases, |seed| run(&plan(seed)), |sum, one| add(sum, &one))
+}
+
 /// Runs seeds 0 to `cases` on all cores; stops at the first failure, or, if `STATOR_GO_ON` is set, prints
 /// each and fails with the first in the end.
-pub(crate) fn run_all(cases: u64, plan: fn(u64) -> Plan) -> Summary {
+pub(crate) fn sum_of<T: Default + Send>(
+    cases: u64,
+    run: impl Fn(u64) -> Result<T, Box<Failure>> + Sync,
+    add: fn(&mut T, T),
+) -> T {
     let next = AtomicU64::new(0);
-    let total = Mutex::new(Summary::default());
+    let total = Mutex::new(T::default());
     let failed = Mutex::new(None);
     let work = || {
         loop {
@@ -53,13 +62,13 @@ pub(crate) fn run_all(cases: u64, plan: fn(u64) -> Plan) -> Summary {
             if seed >= cases {
                 return;
             }
-            match run(&plan(seed)) {
+            match run(seed) {
                 Ok(summary) => {
-                    add(&mut total.lock().unwrap_or_else(PoisonError::into_inner), &summary);
+                    add(&mut total.lock().unwrap_or_else(PoisonError::into_inner), summary);
                 }
                 Err(failure) => {
                     if std::env::var_os("STATOR_GO_ON").is_some() {
-                        println!("seed {seed}: {:.250}", failure.violation.to_string());
+                        println!("seed {seed}: {:.400}", failure.violation.to_string());
                     } else {
                         next.store(cases, Ordering::Relaxed);
                     }

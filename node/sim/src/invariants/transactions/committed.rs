@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use stator_catalog::Catalog;
 use stator_model::{
-    AttemptId, AttributeValue, Commit, IntentKind, ItemView, Location, LogIndex, PartitionId,
-    TableId, Timestamp, to_item_of,
+    AttemptId, AttributeValue, Commit, DescriptionVersion, IntentKind, ItemView, Location,
+    LogIndex, PartitionId, TableId, Timestamp, to_item_of,
 };
 use stator_operation::transaction::Row;
 use stator_replica::ApplyTask;
@@ -18,9 +18,12 @@ use crate::lists::{NUMBERS, SLOT};
 use crate::plan::Step;
 
 /// The effects of a committed entry.
+#[derive(Clone)]
 pub struct Effects {
-    entry: (PartitionId, LogIndex),
-    effects: Vec<(Bytes, Option<Bytes>)>,
+    pub(crate) entry: (PartitionId, LogIndex),
+    /// The version of the table's description under which it was evaluated.
+    pub(crate) version: DescriptionVersion,
+    pub(crate) effects: Vec<(Bytes, Option<Bytes>)>,
 }
 
 impl Effects {
@@ -30,9 +33,10 @@ impl Effects {
         for task in tasks {
             let ApplyTask::Entries { handle, entries } = task else { continue };
             all.extend(entries.iter().filter_map(|entry| {
-                let effects = entry.writes()?.effects.iter();
+                let (version, effects) =
+                    (entry.writes()?.version(), entry.writes()?.effects.iter());
                 let effects = effects.map(|it| (it.key.clone(), it.value.clone())).collect();
-                Some(Self { entry: (handle.partition(), entry.index()), effects })
+                Some(Self { entry: (handle.partition(), entry.index()), version, effects })
             }));
         }
         all
