@@ -152,6 +152,11 @@ impl Model {
         {
             return Ok(());
         }
+        // An old offer that arrives again may reach another table, which never becomes a member. That one keeps its writes.
+        let mut known = table.replication.iter().flat_map(|it| it.members());
+        if known.all(|(_, member, _)| member.table != Some(made.table)) {
+            return Ok(());
+        }
         let latest = self.slot_of(table.id, made.key).and_then(|slot| slot.latest.as_ref());
         let (rank, latest) = (made.write.rank(origin), latest.map(|it| it.rank(table)));
         ensure(latest.as_ref().is_some_and(|it| it.at >= rank.at), NAME, || {
