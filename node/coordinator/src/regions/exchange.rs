@@ -164,8 +164,12 @@ fn is_fellow(ours: &Replication, theirs: &Replication) -> bool {
     let Some((_, here, _)) = theirs.members().find(|(_, it, _)| it.is(ours.here())) else {
         return false;
     };
-    let knows_them =
-        ours.peers().any(|(_, it, _)| it.is(theirs.here()) && it.table == theirs.here().table);
+    let is_theirs = |it: &Member| it.is(theirs.here()) && it.table == theirs.here().table;
+    // IMPORTANT: a table that has left has all former members as gone. They must not learn that from its next life.
+    if here.phase == Phase::Gone && !ours.members().any(|(_, it, _)| is_theirs(it)) {
+        return false;
+    }
+    let knows_them = ours.peers().any(|(_, it, _)| is_theirs(it));
     here.table.map_or(knows_them, |table| Some(table) == ours.here().table)
 }
 
@@ -187,4 +191,27 @@ fn replica(
     let mut joined = Replication::joining(Member { table: Some(new.id), ..member }, members);
     joined.changed = members.changed;
     NewTable { loading: Some(Loading::Replica), replication: Some(Arc::new(joined)), ..new }
+}
+
+#[cfg(test)]
+mod tests {
+    use stator_model::{RegionId, TableId};
+
+    use super::*;
+
+    #[test]
+    fn a_table_that_has_left_is_no_fellow_of_those_that_stay() {
+        let table = |number| TableId::from_bytes([number; 16]);
+        let (mut stays, mut leaves) =
+            (Replication::alone("eu", table(1)), Replication::alone("us", table(2)));
+        stays.learn(&Replication::alone("ap", table(3)));
+        stays.learn(&leaves);
+        leaves.learn(&stays);
+        assert!(is_fellow(&stays, &leaves));
+
+        leaves.advance(RegionId::HERE, Phase::Gone);
+        leaves.detach_if_alone(table(2));
+        leaves.add("eu").unwrap();
+        assert!(!is_fellow(&stays, &leaves));
+    }
 }
