@@ -23,7 +23,7 @@ node:
   image: {repository: stator.dev/node, tag: ""}
 
 # The AWS region of databases, which the Secret `stator-access-key` contains. On EKS, set the region of the EKS cluster: a pod with an IAM role
-# gets that one, whatever the Secret contains. A change restarts all nodes, one after the other.
+# gets that one, whatever the Secret contains. A change restarts all nodes, one after the other. A NodePool may name its own.
 region: us-east-1
 
 # If a Table is created in a namespace without a NodePool, the operator creates one with the name `default` and this spec. Later changes here

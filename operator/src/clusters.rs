@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use stator_admin::api::{ARCHIVE_LEVEL, Table};
+use stator_admin::api::{ARCHIVE_LEVEL, REGIONS_LEVEL, Table};
 use stator_admin_client::{Client, Error, Tls};
 use tokio::time::Instant;
 
@@ -24,6 +24,27 @@ pub(crate) struct Clusters(Mutex<HashMap<String, Option<Arc<Cluster>>>>);
 pub(crate) struct Cluster {
     pub(crate) client: Client,
     tables: tokio::sync::Mutex<Option<(Instant, Arc<Vec<Table>>)>>,
+}
+
+/// Something that nodes have from a feature level on.
+#[derive(Clone, Copy)]
+pub(crate) struct Feature {
+    name: &'static str,
+    level: u32,
+}
+
+impl Feature {
+    pub(crate) const BACKUPS: Self = Self { name: "backups", level: ARCHIVE_LEVEL };
+    pub(crate) const REGIONS: Self = Self { name: "global tables", level: REGIONS_LEVEL };
+
+    /// What objects wait for, if nodes at the level `now` lack it.
+    pub(crate) fn missing_at(self, now: u32) -> Option<Verdict> {
+        let Self { name, level } = self;
+        let text = format!(
+            "{name} need feature level {level}, and the nodes are at {now}: upgrade them, without holdFeatureLevel"
+        );
+        (now < level).then(|| Verdict::reconciling(Reason::WaitingForUpgrade, text))
+    }
 }
 
 /// A client of the nodes with these addresses.
@@ -51,13 +72,9 @@ impl Clusters {
 }
 
 impl Cluster {
-    /// What objects wait for if the nodes have no object stores and backups yet. Those of earlier releases do not know the requests.
-    pub(crate) async fn lacks_archive(&self) -> Result<Option<Verdict>, Error> {
-        let level = self.client.status().await?.feature_level;
-        let text = format!(
-            "backups need feature level {ARCHIVE_LEVEL}, and the nodes are at {level}: upgrade them, without holdFeatureLevel"
-        );
-        Ok((level < ARCHIVE_LEVEL).then(|| Verdict::reconciling(Reason::WaitingForUpgrade, text)))
+    /// What objects wait for if the nodes lack a feature. Those of earlier releases do not know its requests.
+    pub(crate) async fn lacks(&self, feature: Feature) -> Result<Option<Verdict>, Error> {
+        Ok(feature.missing_at(self.client.status().await?.feature_level))
     }
 
     /// The table of this name as it is, or was a second ago.

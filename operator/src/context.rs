@@ -36,8 +36,8 @@ pub(crate) const PAUSED: &str = "stator.dev/paused";
 pub(crate) const RESYNC: Duration = Duration::from_secs(600);
 /// When an object is reconciled again while work is under way.
 const PACE: Duration = Duration::from_secs(2);
-/// When an object is reconciled again that depends on what is in an object store. No watch reports a change there.
-const STORE_PACE: Duration = Duration::from_secs(10);
+/// When an object is reconciled again that depends on an object store, another region or a load balancer. No watch reports a change there.
+const OUTSIDE_PACE: Duration = Duration::from_secs(10);
 /// How long to wait after the first failure, and after many.
 const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(120));
 
@@ -200,8 +200,9 @@ impl Context {
         K: Resource<DynamicType = ()>,
     {
         if verdict.differs_from(before) {
-            let is_trouble =
-                verdict.phase == Phase::Stalled || verdict.reason == Reason::NodeCannotRun;
+            let lasting =
+                [Reason::NodeCannotRun, Reason::RemoteUnreachable, Reason::ReplicaUnreachable];
+            let is_trouble = verdict.phase == Phase::Stalled || lasting.contains(&verdict.reason);
             let kind = if is_trouble { EventType::Warning } else { EventType::Normal };
             self.record_event(object, kind, verdict.reason.name(), &verdict.message).await;
         }
@@ -322,7 +323,7 @@ pub(crate) fn requeue(phase: Phase) -> Action {
 
 /// When to reconcile an object again that has this verdict.
 pub(crate) fn requeue_for(verdict: &Verdict) -> Action {
-    let of_stores = [
+    let outside = [
         Reason::ArchiveFound,
         Reason::Unrestorable,
         Reason::RestoreFailing,
@@ -330,9 +331,18 @@ pub(crate) fn requeue_for(verdict: &Verdict) -> Action {
         Reason::WaitingForSecret,
         Reason::WaitingForTable,
         Reason::WaitingForUpgrade,
+        Reason::WaitingForAddress,
+        Reason::WaitingForRemoteCluster,
+        Reason::RemoteUnreachable,
+        Reason::Replicating,
+        Reason::Detached,
+        Reason::ReplicaUnreachable,
+        Reason::ClockSkew,
+        Reason::SettingsDiffer,
+        Reason::CreationFailed,
     ];
-    match of_stores.contains(&verdict.reason) {
-        true => Action::requeue(spread(STORE_PACE)),
+    match outside.contains(&verdict.reason) {
+        true => Action::requeue(spread(OUTSIDE_PACE)),
         false => requeue(verdict.phase),
     }
 }

@@ -1,4 +1,5 @@
-//! The kinds of objects that users write: `Table`, `NodePool`, `ObjectStore`, `Backup` and `BackupSchedule`, of the group stator.dev.
+//! The kinds of objects that users write: `Table`, `NodePool`, `ObjectStore`, `Backup`, `BackupSchedule`, `RemoteCluster` and
+//! `GlobalTable`, of the group stator.dev.
 //!
 //! Here are their types, their schemas, and the rules that the API server checks. Every field has an effect. Defaults of a `spec` are
 //! applied by the code that reads it, never by the schema: an object stays as it was written, and tools that compare it with Git find no
@@ -8,11 +9,13 @@ mod backup;
 mod backup_schedule;
 mod condition;
 mod crd;
+mod global_table;
 mod node_pool;
 mod object_store;
 mod reason;
 mod recovery;
 mod reference;
+mod remote_cluster;
 mod scaling;
 mod table;
 
@@ -24,6 +27,10 @@ pub use backup_schedule::{
 };
 pub use condition::{Phase, Verdict, condition, is_ready};
 pub use crd::{definitions, files};
+pub use global_table::{
+    ConsistencyMode, GlobalTable, GlobalTableSpec, GlobalTableStatus, ReplicaDeletionPolicy,
+    ReplicaSpec, ReplicaState,
+};
 pub use node_pool::{
     NodePool, NodePoolSpec, NodePoolStatus, PodFields, PodMetadata, PodTemplate, Storage,
     WhenScaled,
@@ -33,6 +40,9 @@ pub use reason::Reason;
 pub use recovery::{
     BACKUPS_HEALTHY, GapStatus, PointInTime, RecoveryStatus, Reference, RestoreFrom, RestoreStatus,
     StoredTable,
+};
+pub use remote_cluster::{
+    Contact, RegionService, RemoteCluster, RemoteClusterSpec, RemoteClusterStatus, ServiceType,
 };
 pub use scaling::{AutoGrow, NodeScaling, SCALING_ACTIVE, ScaledPool, ScaledTable, Throughput};
 pub use table::{

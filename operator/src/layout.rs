@@ -74,6 +74,8 @@ pub(crate) mod tests {
             suspend: None,
             hold_feature_level: None,
             throughput: None,
+            region: None,
+            region_service: None,
             image: None,
             resources: None,
             node_selector: None,

@@ -9,7 +9,8 @@
 //! A namespace has one cluster, and one [`NodePool`](kinds::NodePool) says what nodes it has. Each
 //! [`Table`](kinds::Table) is declared to the cluster of its namespace through the admin API of any node.
 //!
-//! Object stores, backups and their schedules have controllers of their own: see `backups`.
+//! Object stores, backups and their schedules have controllers of their own: see `backups`. So have remote clusters and global tables: see
+//! `regions`.
 //!
 //! Beside that, units, nodes and disks follow the load: see `scaling`.
 //!
@@ -21,6 +22,7 @@ mod backups;
 pub mod cli;
 mod clusters;
 mod context;
+mod databases;
 mod error;
 pub mod identity;
 pub mod kinds;
@@ -33,5 +35,6 @@ mod objects;
 mod obstacles;
 pub mod process;
 mod quantity;
+mod regions;
 mod scaling;
 mod table;

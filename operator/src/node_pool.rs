@@ -16,7 +16,7 @@ use stator_admin::api::Command;
 
 use self::authorities::Authorities;
 use self::plan::{Plan, PoolAction};
-use crate::context::{Context, MANAGER, Shared, is_paused, requeue};
+use crate::context::{Context, MANAGER, Shared, is_paused, requeue_for};
 use crate::error::Error;
 use crate::kinds::{NodePool, NodePoolStatus, Phase, Reason, Verdict};
 use crate::objects::Frame;
@@ -35,6 +35,7 @@ mod observed;
 mod orphans;
 mod other_zones;
 mod plan;
+mod region_port;
 mod secrets;
 mod status;
 mod triggers;
@@ -108,7 +109,7 @@ async fn reconcile(pool: &NodePool, context: &Context) -> Result<Action, Error> 
             if pool.is_scaled() {
                 context.scalers.wake(&namespace);
             }
-            Ok(requeue(verdict.phase))
+            Ok(requeue_for(&verdict))
         }
         Err(error) => {
             report(pool, &error.verdict(), status, context).await?;
@@ -171,7 +172,11 @@ async fn advance(
         annotations::carry_out(pool, namespace, &mut observed, &mut notes, context).await?;
 
     let Plan { sizes, actions, mut verdict } = plan::next(pool, &sets, &identity, &observed);
-    let frame = Frame { namespace, pool, identity: &identity, platform: context.platform };
+    let level = observed.cluster.as_ref().map(|it| it.status.feature_level);
+    let has_region_port = region_port::is_open(&pool.spec, status, identity.is_formed, level);
+    let frame =
+        Frame { namespace, pool, identity: &identity, platform: context.platform, has_region_port };
+    let awaited = region_port::publish(frame, &authorities, level, status, context).await?;
     let is_changed =
         apply::apply(frame, &sets, &sizes, &observed, &authorities, &notes, context).await?;
     if is_changed && verdict.phase == Phase::Ready {
@@ -189,7 +194,7 @@ async fn advance(
     {
         verdict = renewal;
     }
-    let key = access::key(namespace, context).await?;
+    let key = access::key(pool, namespace, context).await?;
     let answers = observed.cluster.is_some();
     if answers {
         access::allow(&key, pool, namespace, &client, &mut notes, context).await?;
@@ -198,11 +203,10 @@ async fn advance(
         let names = orphans::release(pool, namespace, &client, context).await?;
         if !names.is_empty() {
             let names = names.join(", ");
-            verdict.message =
-                format!("{}; tables whose objects are gone: {names}", verdict.message);
+            verdict.message = format!("{}; tables without an object: {names}", verdict.message);
         }
     }
-    if let Some(mistake) = mistake.filter(|_| verdict.phase == Phase::Ready) {
+    if let Some(mistake) = mistake.or(awaited).filter(|_| verdict.phase == Phase::Ready) {
         verdict = mistake;
     }
     if let Some(cluster) = observed.cluster.as_mut().filter(|_| is_raised) {

@@ -20,6 +20,7 @@ use crate::quantity::compare;
 
 mod cluster;
 mod nodes;
+mod regions;
 mod sent;
 mod store;
 
@@ -28,8 +29,9 @@ pub(crate) use cluster::{
     authority, budget, egress, endpoint, identity, network,
 };
 pub(crate) use nodes::{RENEW, certificates, config, stateful_set};
+pub(crate) use regions::{REGION_PORT, REGIONS, region_service, remote_egress};
 pub(crate) use sent::Sent;
-pub(crate) use store::{STORE_EGRESS, store_egress};
+pub(crate) use store::{FURTHER_EGRESS, store_egress};
 
 /// The value of the label that marks objects of the operator.
 const MANAGER: &str = "stator-operator";
@@ -50,6 +52,8 @@ pub(crate) struct Frame<'a> {
     pub(crate) pool: &'a NodePool,
     pub(crate) identity: &'a Identity,
     pub(crate) platform: Platform,
+    /// Whether nodes have a port for other regions.
+    pub(crate) has_region_port: bool,
 }
 
 /// The platform decides which fields pods may have.

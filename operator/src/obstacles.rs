@@ -13,9 +13,9 @@ use kube::{Api, ResourceExt};
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::kinds::{NodePool, NodePoolSpec, NodePoolStatus, ObjectStore, Phase, Reason, Verdict};
+use crate::kinds::{NodePool, NodePoolSpec, NodePoolStatus, Phase, Reason, Verdict};
 use crate::layout;
-use crate::objects::{self, EGRESS, Frame, NODES, STORE_EGRESS};
+use crate::objects::{self, EGRESS, FURTHER_EGRESS, Frame, NODES, Object};
 use crate::quantity::compare;
 
 /// The objects around the nodes of a pool.
@@ -243,27 +243,30 @@ pub(crate) async fn let_out(frame: Frame<'_>, context: &Context) -> Result<(), E
         context.apply(frame.namespace, &objects::egress(frame)).await?;
         return Ok(());
     }
-    // Those of object stores go with it: alone they would cut the nodes off from each other.
+    // Those of object stores and regions go with it: alone they would cut the nodes off from each other.
     for name in policies.iter().map(ResourceExt::name_any).filter(|name| is_ours(name)) {
         api.delete(&name, &DeleteParams::default()).await?;
     }
     Ok(())
 }
 
-/// Lets nodes reach an object store if their outgoing connections are limited.
-pub(crate) async fn let_out_to(store: &ObjectStore, context: &Context) -> Result<(), Error> {
-    let (namespace, policy) = (store.namespace().unwrap_or_default(), objects::store_egress(store));
-    let api: Api<NetworkPolicy> = Api::namespaced(context.client.clone(), &namespace);
+/// Applies a policy that lets nodes reach an object store or another region, if their outgoing connections are limited.
+pub(crate) async fn let_out_by(
+    policy: &Object,
+    namespace: &str,
+    context: &Context,
+) -> Result<(), Error> {
+    let api: Api<NetworkPolicy> = Api::namespaced(context.client.clone(), namespace);
     let policies = api.list(&ListParams::default()).await?.items;
     // As long as the policy of the pool is there, it is a limit itself.
     if policies.iter().any(|it| it.name_any() == EGRESS) {
-        context.apply(&namespace, &policy).await?;
+        context.apply(namespace, policy).await?;
     }
     Ok(())
 }
 
 fn is_ours(policy: &str) -> bool {
-    policy == EGRESS || policy.starts_with(STORE_EGRESS)
+    policy == EGRESS || policy.starts_with(FURTHER_EGRESS)
 }
 
 /// Whether a policy of the user limits the outgoing connections of nodes.

@@ -36,7 +36,7 @@ use crate::error::Chain;
 use crate::kinds::{NodePool, NodePoolSpec, Storage, Table};
 use crate::lease::Leadership;
 use crate::metrics::Metrics;
-use crate::{backups, mirrors, node_pool, scaling, table};
+use crate::{backups, mirrors, node_pool, regions, scaling, table};
 
 /// The exit code after a second signal: 128 and SIGINT, as in shells.
 const EXIT_IMPATIENT: i32 = 130;
@@ -208,6 +208,7 @@ async fn run_controllers(
         }
     };
     let backing_up = backups::run(context, scope, (pools.clone(), tables.clone()), stopped);
+    let linking = regions::run(context, scope, (pools.clone(), tables.clone()), stopped);
     let showing = async {
         if cli.mirror_tables {
             tokio::select! {
@@ -216,7 +217,7 @@ async fn run_controllers(
             }
         }
     };
-    tokio::join!(providing, declaring, scaling, backing_up, showing);
+    tokio::join!(providing, declaring, scaling, backing_up, linking, showing);
 }
 
 /// Ends when the process is to stop.
@@ -287,6 +288,8 @@ fn pool_defaults(path: Option<&Path>) -> Result<NodePoolSpec, StartError> {
             suspend: None,
             hold_feature_level: None,
             throughput: None,
+            region: None,
+            region_service: None,
             image: None,
             resources: Some(ResourceRequirements {
                 requests: Some(BTreeMap::from([

@@ -19,7 +19,7 @@ use tokio::sync::mpsc::Receiver;
 use tokio::time::{Interval, MissedTickBehavior, interval};
 
 use self::decide::{Decision, decide};
-use crate::clusters::Cluster;
+use crate::clusters::{Cluster, Feature};
 use crate::context::{MANAGER, Shared, is_paused, requeue, requeue_for};
 use crate::error::Error;
 use crate::kinds::{NodePool, Phase, Reason, Table, TableObjectStatus, Verdict};
@@ -251,7 +251,7 @@ impl Reconciler {
         cluster: &Cluster,
     ) -> Result<Option<Verdict>, Error> {
         if declaration.spec.has_recovery() || table.spec.restore_from.is_some() {
-            match cluster.lacks_archive().await {
+            match cluster.lacks(Feature::BACKUPS).await {
                 Ok(None) => {}
                 Ok(waits) => return Ok(waits),
                 Err(error) => return failed(error).map(Some),

@@ -101,6 +101,39 @@ groups:
         Nodes retry them. The message of the store and the logs of the nodes have the error:
         kubectl get objectstores --namespace {{ $labels.namespace }} --output wide
       runbook_url: https://github.com/stator-db/stator/blob/main/docs/backups-on-kubernetes.md#what-conditions-mean
+  - alert: StatorRegionUnreachable
+    expr: min by (namespace, region) (stator_region_reached) == 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: The nodes in {{ $labels.namespace }} do not reach the replicas in {{ $labels.region }}
+      description: >-
+        Both regions serve, and do not see each other's writes. The messages of these objects say why:
+        kubectl get remoteclusters,globaltables --namespace {{ $labels.namespace }} --output wide
+      runbook_url: https://github.com/stator-db/stator/blob/main/docs/global-tables-on-kubernetes.md#what-conditions-mean
+  - alert: StatorRegionBehind
+    # The two alerts beside this one name the cause, if it is theirs.
+    expr: >-
+      max by (namespace, table, region) (stator_region_lag_seconds) > 60
+      unless on (namespace, table, region) (stator_region_reached == 0 or stator_region_clock_skewed == 1)
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: Writes of {{ $labels.table }} in {{ $labels.namespace }} take more than a minute to reach {{ $labels.region }}
+      description: >-
+        They are lost if this region is. The link or the nodes there are too slow, or their disks are full:
+        kubectl describe globaltables --namespace {{ $labels.namespace }}
+      runbook_url: https://github.com/stator-db/stator/blob/main/docs/global-tables-on-kubernetes.md#what-conditions-mean
+  - alert: StatorRegionClockSkew
+    expr: max by (namespace, region) (stator_region_clock_skewed) == 1
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: The clocks in {{ $labels.namespace }} are ahead of those in {{ $labels.region }}
+      description: >-
+        Writes reach that region only when its clocks have reached their time. Correct the clocks of the hosts in both regions:
+        kubectl get globaltables --namespace {{ $labels.namespace }} --output wide
+      runbook_url: https://github.com/stator-db/stator/blob/main/docs/global-tables-on-kubernetes.md#what-conditions-mean
   - alert: StatorOperatorAbsent
     expr: absent(stator_operator_works == 1)
     for: 10m

@@ -74,7 +74,7 @@ async fn reconcile(backup: Arc<Backup>, reconciler: Arc<Reconciler>) -> Result<A
 impl Reconciler {
     async fn apply_backup(&self, object: &Backup) -> Result<Action, Error> {
         let namespace = object.namespace().unwrap_or_default();
-        if self.is_early(&namespace) {
+        if self.databases.is_early(&namespace) {
             return Ok(requeue(Phase::Reconciling));
         }
         let mut status = object.status.clone().unwrap_or_default();
@@ -82,7 +82,7 @@ impl Reconciler {
             self.report_backup(object, &Verdict::paused(), status).await?;
             return Ok(Action::await_change());
         }
-        let cluster = self.cluster(&namespace).await?;
+        let cluster = self.databases.cluster(&namespace).await?;
         let verdict = match (status.failure.clone(), &cluster) {
             (Some(failure), _) => Verdict::stalled(Reason::BackupFailed, failure),
             (None, Err(verdict)) => verdict.clone(),
@@ -168,7 +168,7 @@ impl Reconciler {
             let Some(id) = id else { return Ok(()) };
             cluster.client.delete_backup(&id).await
         };
-        let Some(why) = self.let_go(object, delete).await? else {
+        let Some(why) = self.databases.let_go(object, delete).await? else {
             return Ok(Action::await_change());
         };
         let verdict = Verdict::stalled(Reason::InUse, format!("it is to be deleted, but {why}"));

@@ -20,7 +20,9 @@ pub(super) async fn keep(reconciler: &Reconciler, stores: Store<ObjectStore>) {
     schedule.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         schedule.tick().await;
-        for namespace in reconciler.pools.state().iter().filter_map(|pool| pool.namespace()) {
+        for namespace in
+            reconciler.databases.pools.state().iter().filter_map(|pool| pool.namespace())
+        {
             // By the time that nodes answer, a store that was applied together with the tables is there.
             if context.clusters.get(&namespace).is_none()
                 || stores.get(&ObjectRef::new(DEFAULT_STORE).within(&namespace)).is_some()

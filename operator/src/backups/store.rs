@@ -25,8 +25,8 @@ use crate::error::Error;
 use crate::kinds::{
     ObjectStore, ObjectStoreSpec, ObjectStoreStatus, Phase, Reason, Reference, Verdict,
 };
-use crate::obstacles;
 use crate::table::{ABANDON, failed};
+use crate::{objects, obstacles};
 
 /// The object waits until the nodes have forgotten the store.
 const FINALIZER: &str = "stator.dev/object-store";
@@ -76,7 +76,7 @@ async fn reconcile(store: Arc<ObjectStore>, reconciler: Arc<Reconciler>) -> Resu
 impl Reconciler {
     async fn apply_store(&self, store: &ObjectStore) -> Result<Action, Error> {
         let namespace = store.namespace().unwrap_or_default();
-        if self.is_early(&namespace) {
+        if self.databases.is_early(&namespace) {
             return Ok(requeue(Phase::Reconciling));
         }
         let mut status = store.status.clone().unwrap_or_default();
@@ -105,11 +105,11 @@ impl Reconciler {
             Ok(declared) => declared,
             Err(verdict) => return Ok(verdict),
         };
-        let cluster = match self.cluster(namespace).await? {
+        let cluster = match self.databases.cluster(namespace).await? {
             Ok(cluster) => cluster,
             Err(verdict) => return Ok(verdict),
         };
-        obstacles::let_out_to(store, &self.context).await?;
+        obstacles::let_out_by(&objects::store_egress(store), namespace, &self.context).await?;
         let probed = async {
             cluster.client.declare_store(&name, &declared).await?;
             cluster.client.store(&name).await
@@ -138,7 +138,8 @@ impl Reconciler {
 
     async fn forget_store(&self, store: &ObjectStore) -> Result<Action, Error> {
         let name = store.name_any();
-        let refusal = self.let_go(store, async |it| it.client.delete_store(&name).await).await?;
+        let refusal =
+            self.databases.let_go(store, async |it| it.client.delete_store(&name).await).await?;
         let Some(why) = refusal else { return Ok(Action::await_change()) };
         let text = format!(
             "it is to be deleted, but {why}: end that first, or set the annotation {ABANDON}, and nodes go on using the store"

@@ -8,8 +8,9 @@ use kube::CustomResourceExt;
 use serde_json::json;
 
 use super::{
-    Backup, BackupSchedule, FEWEST_NODES, NodePool, ObjectStore, Table, backup, backup_schedule,
-    node_pool, object_store, reference, table,
+    Backup, BackupSchedule, FEWEST_NODES, GlobalTable, NodePool, ObjectStore, RemoteCluster, Table,
+    backup, backup_schedule, global_table, node_pool, object_store, reference, remote_cluster,
+    table,
 };
 
 /// A rule in the Common Expression Language, over a whole object: `self`, and `oldSelf` when it is changed.
@@ -65,13 +66,15 @@ pub fn files() -> Vec<(String, String)> {
 }
 
 /// The definitions of all kinds.
-pub fn definitions() -> [CustomResourceDefinition; 5] {
+pub fn definitions() -> [CustomResourceDefinition; 7] {
     [
         definition(Table::crd(), table::COLUMNS, table::RULES),
         definition(NodePool::crd(), node_pool::COLUMNS, node_pool::RULES),
         definition(ObjectStore::crd(), object_store::COLUMNS, object_store::RULES),
         definition(Backup::crd(), backup::COLUMNS, backup::RULES),
         definition(BackupSchedule::crd(), backup_schedule::COLUMNS, backup_schedule::RULES),
+        definition(RemoteCluster::crd(), remote_cluster::COLUMNS, remote_cluster::RULES),
+        definition(GlobalTable::crd(), global_table::COLUMNS, global_table::RULES),
     ]
 }
 
@@ -102,7 +105,7 @@ fn definition(
         let replicas = ["spec", "replicas"]
             .iter()
             .try_fold(&mut *schema, |schema, name| schema.properties.as_mut()?.get_mut(*name));
-        if let Some(replicas) = replicas {
+        if let Some(replicas) = replicas.filter(|it| it.type_.as_deref() == Some("integer")) {
             replicas.default = Some(JSON(json!(FEWEST_NODES)));
         }
         if let Some(status) = schema.properties.as_mut().and_then(|it| it.get_mut("status")) {

@@ -14,7 +14,10 @@ use serde::{Deserialize, Serialize};
 use stator_admin::api::Throughput;
 
 use super::crd::{Column, Rule};
-use super::{AutoGrow, FEWEST_NODES, NodeScaling, SCALING_ACTIVE, ScaledPool};
+use super::remote_cluster::REGION;
+use super::{
+    AutoGrow, Contact, FEWEST_NODES, NodeScaling, RegionService, SCALING_ACTIVE, ScaledPool,
+};
 use crate::quantity::compare;
 
 /// The nodes of a cluster, and where they run.
@@ -65,6 +68,14 @@ pub struct NodePoolSpec {
     /// Which limits of throughput the nodes enforce.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub throughput: Option<Throughput>,
+    /// The AWS region of the database; that of the chart if absent. A change restarts the nodes, and applications have to sign for the new one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 32), regex(pattern = REGION))]
+    pub region: Option<String>,
+    /// Opens the port 7100 of nodes to other regions, by the Service stator-regions. Global tables need it. To add or remove it restarts the
+    /// nodes, one after the other.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub region_service: Option<RegionService>,
     /// The image of nodes; the one that the operator is configured with if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]
@@ -114,6 +125,11 @@ impl NodePool {
             }
         }
         pool
+    }
+
+    /// Its region, if that of the operator is `default`.
+    pub fn region<'a>(&'a self, default: &'a str) -> &'a str {
+        self.spec.region.as_deref().unwrap_or(default)
     }
 
     /// Whether it asks for any kind of auto-scaling, or its status still shows some.
@@ -247,6 +263,9 @@ pub struct NodePoolStatus {
     /// The URL for clients in this Kubernetes cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub endpoint: Option<String>,
+    /// With regionService: the spec of the RemoteCluster that other regions need for this one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub remote_cluster: Option<Contact>,
     /// What auto-scaling has decided.
     #[serde(flatten)]
     pub scaled: ScaledPool,
@@ -332,5 +351,30 @@ pub(super) const RULES: &[Rule] = &[
                !has(self.spec.template.metadata.annotations) || \
                self.spec.template.metadata.annotations.all(k, !k.startsWith('stator.dev/'))",
         message: "annotations stator.dev/... are the operator's: leave them out",
+    },
+    // Other regions know the replicas here by that name, so it must not follow a value of the chart.
+    Rule {
+        field: ".spec.region",
+        rule: "!has(self.spec.regionService) || has(self.spec.region)",
+        message: "regionService needs region",
+    },
+    Rule {
+        field: ".spec.region",
+        rule: "!has(self.spec.regionService) || !has(oldSelf.spec.regionService) || \
+               !has(self.spec.region) || self.spec.region == oldSelf.spec.region",
+        message: "other regions know the database by its region: it cannot be changed while there is a regionService",
+    },
+    Rule {
+        field: ".spec.regionService",
+        rule: "!has(self.spec.regionService) || (self.spec.regionService.type == 'NodePort' ? \
+               has(self.spec.regionService.nodePort) && has(self.spec.regionService.address) : \
+               !has(self.spec.regionService.nodePort))",
+        message: "the type NodePort needs nodePort and address, and no other type has nodePort",
+    },
+    Rule {
+        field: ".spec.regionService.loadBalancerSourceRanges",
+        rule: "!has(self.spec.regionService) || self.spec.regionService.type == 'LoadBalancer' || \
+               !has(self.spec.regionService.loadBalancerSourceRanges)",
+        message: "only the type LoadBalancer has loadBalancerSourceRanges",
     },
 ];

@@ -37,7 +37,7 @@ pub enum Reason {
     WaitingForBackup,
     /// The object store is not declared, or cannot be read.
     WaitingForObjectStore,
-    /// The nodes are at a feature level without backups.
+    /// The nodes are at a feature level without backups, or without global tables.
     WaitingForUpgrade,
     /// Nodes can write to the object store.
     StoreReady,
@@ -59,10 +59,38 @@ pub enum Reason {
     BackupExpired,
     /// The backup does not exist any more.
     BackupGone,
-    /// There is no table to back up yet.
+    /// There is no table to back up or to replicate yet.
     WaitingForTable,
     /// The schedule makes backups.
     Scheduled,
+    /// The remote cluster answers, and trusts this one.
+    RemoteReached,
+    /// It does not.
+    RemoteUnreachable,
+    /// The RemoteCluster describes the cluster of its own namespace.
+    ThisCluster,
+    /// All replicas get the writes of this region.
+    Replicating,
+    /// The table has no replica in another region, as the `spec` says.
+    Detached,
+    /// A region of the table has no RemoteCluster.
+    WaitingForRemoteCluster,
+    /// The table is empty, and waits until another region adds it.
+    WaitingForRegion,
+    /// Replicas join or leave.
+    ReplicasChanging,
+    /// A replica does not get the writes of this region.
+    ReplicaUnreachable,
+    /// The clocks here are ahead of those of a replica.
+    ClockSkew,
+    /// A replica has other settings than the Table here.
+    SettingsDiffer,
+    /// A region refuses to create its replica.
+    CreationFailed,
+    /// The Service for regions has no load balancer yet.
+    WaitingForAddress,
+    /// Other regions have to trust the next certificate authority before it signs.
+    AuthorityNotCopied,
     /// All nodes of the pool serve.
     NodesReady,
     /// Nodes start or join.

@@ -15,8 +15,9 @@ const OF_PODS: &str = "spec.template.spec.";
 const HEAD: &str = "\
 # Reference
 
-Every field of every kind, with its type as `kubectl explain` has it. [kubernetes.md](kubernetes.md) and
-[backups-on-kubernetes.md](backups-on-kubernetes.md) show how they are used. Only the operator writes to `status`, and it never writes to `spec`.
+Every field of every kind, with its type as `kubectl explain` has it. [kubernetes.md](kubernetes.md),
+[backups-on-kubernetes.md](backups-on-kubernetes.md) and [global-tables-on-kubernetes.md](global-tables-on-kubernetes.md) show how they are
+used. Only the operator writes to `status`, and it never writes to `spec`.
 
 This page is generated from the definitions by `cargo run -p stator-operator --bin crdgen`.
 ";

@@ -36,7 +36,7 @@ pub(super) struct Key {
 }
 
 /// The key of the namespace. It is generated if there is none.
-pub(super) async fn key(namespace: &str, context: &Context) -> Result<Key, Error> {
+pub(super) async fn key(pool: &NodePool, namespace: &str, context: &Context) -> Result<Key, Error> {
     let api: Api<Secret> = Api::namespaced(context.client.clone(), namespace);
     let found = api.get_opt(objects::ACCESS_KEY).await?.and_then(|it| it.data).unwrap_or_default();
     let found = text(&found, objects::ACCESS_KEY_ID).zip(text(&found, objects::SECRET_ACCESS_KEY));
@@ -47,7 +47,7 @@ pub(super) async fn key(namespace: &str, context: &Context) -> Result<Key, Error
             secret: random(SECRET_CHARS)?,
         },
     };
-    let secret = objects::access_key(namespace, &context.region, &key.id, &key.secret);
+    let secret = objects::access_key(namespace, pool.region(&context.region), &key.id, &key.secret);
     context.apply(namespace, &secret).await?;
     Ok(key)
 }

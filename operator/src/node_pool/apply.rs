@@ -31,13 +31,14 @@ pub(super) async fn apply(
     context.apply(namespace, &budget).await?;
     obstacles::let_out(frame, context).await?;
     let image = frame.pool.spec.image.as_deref().unwrap_or(&context.image);
+    let region = frame.pool.region(&context.region);
     for (set, &size) in sets.iter().zip(sizes) {
         secrets::certificates(frame, set, size, authorities, context).await?;
-        context.apply(namespace, &objects::config(frame, set, &context.region)).await?;
+        context.apply(namespace, &objects::config(frame, set, region)).await?;
         // The API server refuses to change the disks of a set that exists.
         let there = observed.sets.iter().find(|it| it.name == set.name);
         let disk = there.map_or(&frame.pool.spec.storage.size.0, |it| &it.disk);
-        let mut object = objects::stateful_set(frame, set, (size, disk), image, &context.region);
+        let mut object = objects::stateful_set(frame, set, (size, disk), image, region);
         annotations::mark_restart(&mut object, notes);
         is_changed |= context.apply(namespace, &object).await?;
     }

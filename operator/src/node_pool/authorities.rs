@@ -9,6 +9,9 @@
 //!       └── once each node has a new certificate ◄── it signs, and the previous is trusted, too
 //! ```
 //!
+//! Other regions have copies of the certificate. With a `regionService` the next authority signs only once a user confirms that they have
+//! its certificate, too.
+//!
 //! The Secret contains the current step: the next operator continues from there.
 
 use std::collections::BTreeMap;
@@ -20,6 +23,7 @@ use k8s_openapi::jiff::civil::Date;
 use kube::api::{Patch, PatchParams};
 use kube::{Api, ResourceExt};
 use serde_json::{Value, json};
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::observed::Pod;
 use super::secrets::{renew, text, today};
@@ -33,6 +37,8 @@ use crate::objects;
 
 /// Whenever the value of this annotation of a pool changes, its cluster gets another authority.
 const RENEWAL: &str = "stator.dev/renew-authority";
+/// The value of this annotation of a pool names the next authority that all other regions trust.
+const COPIED: &str = "stator.dev/authority-copied";
 
 /// See the module.
 pub(super) struct Authorities {
@@ -112,6 +118,11 @@ impl Authorities {
         context: &Context,
     ) -> Result<Option<Verdict>, Error> {
         let (namespace, today) = (pool.namespace().unwrap_or_default(), today());
+        if let Other::Next(next) = &self.other
+            && let Some(verdict) = not_copied(pool, next)
+        {
+            return Ok(Some(verdict));
+        }
         let (trusted, signer, what) = match &self.other {
             Other::None if !self.is_due(pool, today) => return Ok(None),
             Other::None => (self.trusted(), &self.current, "to answer"),
@@ -168,6 +179,17 @@ impl Authorities {
         // Old ones without a day are valid for 30 years.
         is_new || renew(&self.secret).is_some_and(|day| day <= today)
     }
+}
+
+/// Why the next authority must not sign yet: other regions would refuse the nodes from then on.
+fn not_copied(pool: &NodePool, next: &Authority) -> Option<Verdict> {
+    let name = format!("ca-{:08x}", xxh3_64(next.certificate().as_bytes()) >> 32);
+    let text = format!(
+        "the cluster gets another certificate authority: copy status.remoteCluster to the RemoteCluster in each other region, then set \
+         the annotation {COPIED}={name}"
+    );
+    let waits = pool.spec.region_service.is_some() && pool.annotations().get(COPIED) != Some(&name);
+    waits.then(|| Verdict::stalled(Reason::AuthorityNotCopied, text))
 }
 
 /// The annotations of the Secret for an authority that is created now.

@@ -90,6 +90,9 @@ pub(crate) fn network(frame: Frame<'_>) -> Vec<Object> {
         let spec = json!({"type": "ClusterIP", "selector": nodes, "ports": ports});
         Object::owned::<Service>(frame, name, json!({"spec": spec}))
     };
+    // Other regions are anywhere, and prove their clusters by certificates.
+    let open = ["dynamodb", "admin"].into_iter().chain(frame.has_region_port.then_some("regions"));
+    let open: Vec<Value> = open.map(|port| json!({"protocol": "TCP", "port": port})).collect();
     vec![
         clients(CLIENTS),
         clients(STREAMS),
@@ -115,9 +118,7 @@ pub(crate) fn network(frame: Frame<'_>) -> Vec<Object> {
                 "podSelector": {"matchLabels": nodes},
                 "policyTypes": ["Ingress"],
                 "ingress": [
-                    {"ports": [
-                        {"protocol": "TCP", "port": "dynamodb"}, {"protocol": "TCP", "port": "admin"},
-                    ]},
+                    {"ports": open},
                     {"from": [peers], "ports": [{"protocol": "TCP", "port": "peer"}]},
                 ],
             }}),

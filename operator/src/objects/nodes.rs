@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::cluster::{ADMIN_PORT, CLIENT_PORT, NODES, PEER_PORT};
-use super::{Frame, Object, Platform, encoded, host, merge, selector};
+use super::{Frame, Object, Platform, REGION_PORT, encoded, host, merge, selector};
 use crate::authority::Leaf;
 use crate::kinds::GROUP;
 use crate::layout::Set;
@@ -31,13 +31,15 @@ fn node_yaml(frame: Frame<'_>, set: &Set, region: &str, initial: &[String]) -> S
     let (id, initial, pool) = (&identity.id, initial.join(", "), pool.name_any());
     let zone = set.zone.as_deref().unwrap_or_default();
     let host = host("${POD_NAME}", namespace);
+    let regions = frame.has_region_port.then(|| format!(r#", regions: "0.0.0.0:{REGION_PORT}""#));
+    let regions = regions.unwrap_or_default();
     format!(
         r#"cluster:
   id: "{id}"
   initialNodes: [{initial}]
 node: {{name: "${{POD_NAME}}", zone: "{zone}", pool: "{pool}"}}
 data: /var/lib/stator
-listen: {{client: "0.0.0.0:{CLIENT_PORT}", peer: "0.0.0.0:{PEER_PORT}", admin: "0.0.0.0:{ADMIN_PORT}"}}
+listen: {{client: "0.0.0.0:{CLIENT_PORT}", peer: "0.0.0.0:{PEER_PORT}", admin: "0.0.0.0:{ADMIN_PORT}"{regions}}}
 advertise: {{client: "{host}:{CLIENT_PORT}", peer: "{host}:{PEER_PORT}"}}
 seeds: ["{NODES}.{namespace}.svc:{PEER_PORT}"]
 tls:
@@ -110,7 +112,7 @@ pub(crate) fn stateful_set(
             "whenUnsatisfiable": "ScheduleAnyway",
             "labelSelector": {"matchLabels": selector(None)},
         }],
-        "containers": [container(image, spec.resources.as_ref().map(|it| json!(it)))],
+        "containers": [container(frame, image)],
         "volumes": [
             {"name": "config", "configMap": {"name": set.name}},
             {"name": "certificates", "secret": {"secretName": set.name, "defaultMode": 0o440}},
@@ -159,7 +161,11 @@ pub(crate) fn stateful_set(
     Object::owned::<StatefulSet>(frame, &set.name, fields)
 }
 
-fn container(image: &str, resources: Option<Value>) -> Value {
+fn container(frame: Frame<'_>, image: &str) -> Value {
+    let mut ports = vec![("dynamodb", CLIENT_PORT), ("peer", PEER_PORT), ("admin", ADMIN_PORT)];
+    ports.extend(frame.has_region_port.then_some(("regions", REGION_PORT)));
+    let port = |(name, port)| json!({"name": name, "protocol": "TCP", "containerPort": port});
+    let ports: Vec<Value> = ports.into_iter().map(port).collect();
     let probe = |path: &str, period: i32, failures: i32| {
         json!({
             "httpGet": {"path": path, "port": "admin", "scheme": "HTTPS"},
@@ -176,11 +182,7 @@ fn container(image: &str, resources: Option<Value>) -> Value {
             {"name": "POD_NAME", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}},
             {"name": "STATOR_MEMORY_REQUEST", "valueFrom": {"resourceFieldRef": {"resource": "requests.memory"}}},
         ],
-        "ports": [
-            {"name": "dynamodb", "protocol": "TCP", "containerPort": CLIENT_PORT},
-            {"name": "peer", "protocol": "TCP", "containerPort": PEER_PORT},
-            {"name": "admin", "protocol": "TCP", "containerPort": ADMIN_PORT},
-        ],
+        "ports": ports,
         "startupProbe": probe("/healthz", 2, START_SECONDS / 2),
         "livenessProbe": probe("/healthz", 10, 6),
         "readinessProbe": probe("/readyz", 2, 2),
@@ -195,7 +197,7 @@ fn container(image: &str, resources: Option<Value>) -> Value {
             {"name": "certificates", "mountPath": "/etc/stator/tls", "readOnly": true},
         ],
     });
-    if let Some(resources) = resources {
+    if let Some(resources) = &frame.pool.spec.resources {
         merge(&mut container, json!({"resources": resources}));
     }
     container

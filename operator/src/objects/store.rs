@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 use super::{Object, selector};
 use crate::kinds::ObjectStore;
 
-/// How the names of these policies begin.
-pub(crate) const STORE_EGRESS: &str = "stator-nodes-egress-";
+/// How the names of these policies begin, and of those for other regions.
+pub(crate) const FURTHER_EGRESS: &str = "stator-nodes-egress-";
 
 /// The policy for a store. It is deleted with the store.
 pub(crate) fn store_egress(store: &ObjectStore) -> Object {
@@ -21,7 +21,7 @@ pub(crate) fn store_egress(store: &ObjectStore) -> Object {
             "egress": rules(store),
         },
     });
-    Object::new::<NetworkPolicy>(&format!("{STORE_EGRESS}{}", store.name_any()), fields)
+    Object::new::<NetworkPolicy>(&format!("{FURTHER_EGRESS}{}", store.name_any()), fields)
 }
 
 /// A policy cannot name hosts, so it allows the port of the store to all addresses.
@@ -31,21 +31,26 @@ fn rules(store: &ObjectStore) -> Vec<Value> {
     let url = url.unwrap_or_default();
     let usual = if url.scheme_str() == Some("http") { 80 } else { 443 };
     let mut rules = vec![json!({"ports": port(url.port_u16().unwrap_or(usual))})];
-    // Policies apply to the port of the pod behind a Service, which may be another one.
-    let namespace = match *url.host().unwrap_or_default().split('.').collect::<Vec<_>>() {
-        [service] if !service.is_empty() => store.namespace(),
-        [_, namespace, "svc", ..] => Some(namespace.to_owned()),
-        _ => None,
-    };
-    rules.extend(namespace.map(|name| {
-        json!({"to": [{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": name}}}]})
-    }));
+    rules.extend(behind_service(url.host().unwrap_or_default(), store.namespace()));
     if store.spec.credentials_secret_ref.is_none() {
         // A pod gets its identity from the token service of its cloud, or from an agent on its host.
         rules.push(json!({"ports": port(443)}));
         rules.push(json!({"to": [{"ipBlock": {"cidr": "169.254.0.0/16"}}], "ports": port(80)}));
     }
     rules
+}
+
+/// The rule for a host that is a Service, as the namespace `here` names it. Policies apply to the port of the pod behind it, which may be
+/// another one.
+pub(super) fn behind_service(host: &str, here: Option<String>) -> Option<Value> {
+    let name = match *host.split('.').collect::<Vec<_>>() {
+        [service] if !service.is_empty() => here?,
+        [_, namespace, "svc", ..] => namespace.to_owned(),
+        _ => return None,
+    };
+    Some(
+        json!({"to": [{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": name}}}]}),
+    )
 }
 
 #[cfg(test)]

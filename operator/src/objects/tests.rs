@@ -25,7 +25,13 @@ fn objects() -> Vec<Object> {
     let sets = layout::sets("default", &pool.spec);
     let cluster = Identity::mint([7; 16], "default", &sets).expect("enough nodes");
     let platform = Platform::Kubernetes;
-    let frame = Frame { namespace: "shop", pool: &pool, identity: &cluster, platform };
+    let frame = Frame {
+        namespace: "shop",
+        pool: &pool,
+        identity: &cluster,
+        platform,
+        has_region_port: pool.spec.region_service.is_some(),
+    };
     let today = date(2026, 12, 18);
     let ca = Authority::make(&cluster.id, today).expect("there is randomness");
     let leaf = ca.node("default-a-0", "default-a-0.stator-nodes.shop.svc", today);
@@ -97,7 +103,13 @@ fn pod(fields: Value, platform: Platform) -> Value {
     let pool = NodePool::new("default", serde_json::from_value(pool).expect("a spec"));
     let sets = layout::sets("default", &pool.spec);
     let cluster = Identity::mint([7; 16], "default", &sets).expect("enough nodes");
-    let frame = Frame { namespace: "shop", pool: &pool, identity: &cluster, platform };
+    let frame = Frame {
+        namespace: "shop",
+        pool: &pool,
+        identity: &cluster,
+        platform,
+        has_region_port: pool.spec.region_service.is_some(),
+    };
     let set = stateful_set(frame, &sets[0], (3, "1Gi"), "stator.dev/node:1", "us-east-1").value;
     set.pointer("/spec/template").cloned().expect("a set has a template")
 }
@@ -185,4 +197,32 @@ fn only_nodes_reach_the_port_of_nodes() {
         println!("{source}: dynamodb, peer, admin: {allowed:?}");
         assert_eq!(allowed, wanted, "{source}");
     }
+}
+
+#[test]
+fn only_a_pool_with_a_service_for_regions_has_their_port() {
+    let rendered = |service: Value| {
+        let pool = json!({"storage": {"size": "1Gi"}, "regionService": service});
+        let mut pool = NodePool::new("default", serde_json::from_value(pool).expect("a spec"));
+        pool.metadata.uid = Some("1234".to_owned());
+        let sets = layout::sets("default", &pool.spec);
+        let identity = &Identity::mint([7; 16], "default", &sets).expect("enough nodes");
+        let (platform, has_region_port) = (Platform::Kubernetes, !service.is_null());
+        let frame = Frame { namespace: "shop", pool: &pool, identity, platform, has_region_port };
+        let policy = network(frame).into_iter().find(|it| it.resource.kind == "NetworkPolicy");
+        let set = stateful_set(frame, &sets[0], (3, "1Gi"), "stator.dev/node:1", "eu");
+        [config(frame, &sets[0], "eu"), set, policy.expect("there is one")].map(|it| it.value)
+    };
+    assert!(!json!(rendered(Value::Null)).to_string().contains("regions"));
+    let [config, set, policy] = rendered(json!({"type": "ClusterIP"}));
+    assert!(
+        config["data"]["node.yaml"].as_str().unwrap().contains(r#", regions: "0.0.0.0:7100"}"#)
+    );
+    let port = &set["spec"]["template"]["spec"]["containers"][0]["ports"][3];
+    assert_eq!(*port, json!({"name": "regions", "protocol": "TCP", "containerPort": 7100}));
+    let policy = serde_json::from_value(policy).expect("a policy");
+    assert!(
+        lets_in(&policy, &json!({}), false, "regions")
+            && !lets_in(&policy, &json!({}), false, "peer")
+    );
 }

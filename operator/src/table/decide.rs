@@ -50,6 +50,13 @@ pub(super) fn decide<'a>(
         );
         return Decision::Report(Verdict::stalled(Reason::Refused, text));
     }
+    // Nodes would refuse the object until then.
+    if there.is_some_and(|it| {
+        it.owner == Owner::Retained && it.status == TableStatus::Creating && it.restore.is_none()
+    }) {
+        let text = "the table exists already and is CREATING, as a replica is while it gets its items: this object takes it over after that";
+        return Decision::Report(Verdict::reconciling(Reason::TableChanging, text));
+    }
     match own.filter(|own| own.restore.is_some() || status::is_accepted(object)) {
         Some(own) => Decision::Describe(own),
         None => {

@@ -152,3 +152,13 @@ fn a_table_is_deleted_only_once_its_last_backup_is_available() {
     assert_eq!(reason(Some("AVAILABLE"), Some("2026-12-24T00:00:00Z")), Some(Reason::BackingUp));
     assert_eq!(reason(Some("AVAILABLE"), None), None);
 }
+
+#[test]
+fn a_replica_that_gets_its_items_is_taken_over_only_after_that() {
+    let there = api::Table { status: api::TableStatus::Creating, ..table(&api::Owner::Retained) };
+    let decision = decide(&object(json!({})), "orders", Some(&there));
+    assert!(
+        matches!(&decision, Decision::Report(it) if it.reason == Reason::TableChanging),
+        "{decision:?}"
+    );
+}

@@ -21,6 +21,10 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::NodesReady
         | Reason::StoreReady
         | Reason::BackupAvailable
+        | Reason::RemoteReached
+        | Reason::ThisCluster
+        | Reason::Replicating
+        | Reason::Detached
         | Reason::Scheduled => (Phase::Ready, ["Healthy", "Current"]),
         Reason::TableChanging
         | Reason::TableBusy
@@ -43,6 +47,12 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::WaitingForSecret
         | Reason::WaitingForTable
         | Reason::BackupCreating
+        | Reason::RemoteUnreachable
+        | Reason::WaitingForRemoteCluster
+        | Reason::WaitingForRegion
+        | Reason::WaitingForAddress
+        | Reason::ReplicasChanging
+        | Reason::ReplicaUnreachable
         | Reason::Failing => (Phase::Reconciling, WAIT),
         Reason::InvalidSpec
         | Reason::Refused
@@ -63,6 +73,10 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::BackupFound
         | Reason::BackupExpired
         | Reason::BackupGone
+        | Reason::ClockSkew
+        | Reason::SettingsDiffer
+        | Reason::CreationFailed
+        | Reason::AuthorityNotCopied
         | Reason::DisksElsewhere => (Phase::Stalled, ["Degraded", "Failed"]),
         Reason::Paused => (Phase::Stalled, ["Suspended", "Failed"]),
         Reason::Suspended => (Phase::Ready, ["Suspended", "Current"]),

@@ -92,6 +92,55 @@ spec:
                 maxLength: 253
                 minLength: 1
                 type: string
+              region:
+                description: >-
+                  The AWS region of the database; that of the chart if absent. A change restarts
+                  the nodes, and applications have to sign for the new one.
+                maxLength: 32
+                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                type: string
+              regionService:
+                description: |-
+                  Opens the port 7100 of nodes to other regions, by the Service stator-regions. Global tables need it. To add or remove it restarts the
+                  nodes, one after the other.
+                properties:
+                  address:
+                    description: >-
+                      HOST:PORT that other regions dial. If absent, that of the load balancer, or the
+                      name of the Service in this Kubernetes cluster.
+                    maxLength: 260
+                    pattern: ^[-._:A-Za-z0-9\[\]]+:[0-9]{1,5}$
+                    type: string
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Its annotations, such as those for an internal load balancer.
+                    maxProperties: 64
+                    type: object
+                  loadBalancerSourceRanges:
+                    description: The networks that its load balancer lets in; all if absent.
+                    items:
+                      type: string
+                    maxItems: 100
+                    type: array
+                  nodePort:
+                    description: Its port on all hosts.
+                    format: int32
+                    maximum: 65535.0
+                    minimum: 1.0
+                    type: integer
+                  type:
+                    description: >-
+                      Its type. ClusterIP is for regions in one Kubernetes cluster, or behind a
+                      gateway of your own.
+                    enum:
+                    - ClusterIP
+                    - NodePort
+                    - LoadBalancer
+                    type: string
+                required:
+                - type
+                type: object
               replicas:
                 default: 3
                 description: >-
@@ -1000,6 +1049,28 @@ spec:
                 description: How many nodes the load asks for.
                 format: int32
                 type: integer
+              remoteCluster:
+                description: "With regionService: the spec of the RemoteCluster that other regions need for this one."
+                properties:
+                  address:
+                    description: HOST:PORT of its Service for regions, once that is known.
+                    type: string
+                  caCertificate:
+                    description: >-
+                      The certificate of its authority, in PEM. While the authority is replaced,
+                      there are two.
+                    type: string
+                  clusterId:
+                    description: Its id.
+                    type: string
+                  regionName:
+                    description: The name of its region.
+                    type: string
+                required:
+                - caCertificate
+                - clusterId
+                - regionName
+                type: object
               replicas:
                 description: How many nodes there are.
                 format: int32
@@ -1053,6 +1124,18 @@ spec:
         - fieldPath: .spec.template.metadata.annotations
           message: "annotations stator.dev/... are the operator's: leave them out"
           rule: "!has(self.spec.template) || !has(self.spec.template.metadata) || !has(self.spec.template.metadata.annotations) || self.spec.template.metadata.annotations.all(k, !k.startsWith('stator.dev/'))"
+        - fieldPath: .spec.region
+          message: regionService needs region
+          rule: "!has(self.spec.regionService) || has(self.spec.region)"
+        - fieldPath: .spec.region
+          message: "other regions know the database by its region: it cannot be changed while there is a regionService"
+          rule: "!has(self.spec.regionService) || !has(oldSelf.spec.regionService) || !has(self.spec.region) || self.spec.region == oldSelf.spec.region"
+        - fieldPath: .spec.regionService
+          message: the type NodePort needs nodePort and address, and no other type has nodePort
+          rule: "!has(self.spec.regionService) || (self.spec.regionService.type == 'NodePort' ? has(self.spec.regionService.nodePort) && has(self.spec.regionService.address) : !has(self.spec.regionService.nodePort))"
+        - fieldPath: .spec.regionService.loadBalancerSourceRanges
+          message: only the type LoadBalancer has loadBalancerSourceRanges
+          rule: "!has(self.spec.regionService) || self.spec.regionService.type == 'LoadBalancer' || !has(self.spec.regionService.loadBalancerSourceRanges)"
     served: true
     storage: true
     subresources:

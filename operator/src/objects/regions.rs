@@ -1,0 +1,46 @@
+//! The Service by which other regions reach the nodes, and the NetworkPolicy that lets nodes reach another region.
+
+use k8s_openapi::api::core::v1::Service;
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use kube::{Resource, ResourceExt};
+use serde_json::json;
+
+use super::store::behind_service;
+use super::{FURTHER_EGRESS, Frame, Object, merge, selector};
+use crate::kinds::{RegionService, RemoteCluster};
+
+/// The Service for other regions.
+pub(crate) const REGIONS: &str = "stator-regions";
+/// The port for other regions.
+pub(crate) const REGION_PORT: u16 = 7100;
+
+/// The Service for other regions. Any node that serves answers them.
+pub(crate) fn region_service(frame: Frame<'_>, wanted: &RegionService) -> Object {
+    let mut port =
+        json!({"name": "regions", "protocol": "TCP", "port": REGION_PORT, "targetPort": "regions"});
+    if let Some(number) = wanted.node_port {
+        merge(&mut port, json!({"nodePort": number}));
+    }
+    let mut fields =
+        json!({"spec": {"type": wanted.type_, "selector": selector(None), "ports": [port]}});
+    if let Some(ranges) = &wanted.load_balancer_source_ranges {
+        merge(&mut fields, json!({"spec": {"loadBalancerSourceRanges": ranges}}));
+    }
+    if let Some(annotations) = &wanted.annotations {
+        merge(&mut fields, json!({"metadata": {"annotations": annotations}}));
+    }
+    Object::owned::<Service>(frame, REGIONS, fields)
+}
+
+/// The policy for a remote cluster. It is deleted with that. A policy cannot name hosts, so it allows the port to all addresses.
+pub(crate) fn remote_egress(remote: &RemoteCluster) -> Object {
+    let (host, port) = remote.spec.address.rsplit_once(':').unwrap_or_default();
+    let port = port.parse().unwrap_or(REGION_PORT);
+    let mut rules = vec![json!({"ports": [{"protocol": "TCP", "port": port}]})];
+    rules.extend(behind_service(host, remote.namespace()));
+    let fields = json!({
+        "metadata": {"ownerReferences": [remote.controller_owner_ref(&())]},
+        "spec": {"podSelector": {"matchLabels": selector(None)}, "policyTypes": ["Egress"], "egress": rules},
+    });
+    Object::new::<NetworkPolicy>(&format!("{FURTHER_EGRESS}region.{}", remote.name_any()), fields)
+}
