@@ -1,6 +1,7 @@
 //! An application that uses a table, and checks every answer. Tests run it in a pod: `stator-app TABLE TRIES`, or `stator-app TABLE until-stopped`
 //! and later, in another pod, `stator-app TABLE stop`. `follow` reads the stream of the table; `flood` loads it until the pod is deleted;
-//! `make` and `delete` are for tables without an object; `digest` prints a hash of all items.
+//! `make` and `delete` are for tables without an object; `digest` prints a hash of all items. For global tables, `contest` writes until it gets
+//! an order on its port, `census` counts what that has written, and `stator-app ADDRESS link` is a proxy.
 //!
 //! All its configuration comes from the environment, as for every program with an AWS SDK, and it retries as the SDK does by default. Some writers
 //! have their own items ([`own`]), the others share theirs ([`shared`]). It prints a report, and fails if a request failed or an answer was wrong.
@@ -16,6 +17,8 @@ use crate::report::Report;
 use crate::table::Table;
 use crate::until::Until;
 
+mod contested;
+mod link;
 mod own;
 mod report;
 mod shared;
@@ -37,7 +40,7 @@ async fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let [table, task] = arguments.as_slice() else {
         eprintln!(
-            "usage: stator-app TABLE TRIES|until-stopped|stop|follow|flood|make|delete|digest"
+            "usage: stator-app TABLE TRIES|until-stopped|stop|follow|flood|make|delete|digest|contest|census|link"
         );
         return ExitCode::from(2);
     };
@@ -45,13 +48,20 @@ async fn main() -> ExitCode {
     let config = aws_config::from_env().http_client(http).load().await;
     let table = Table { client: Client::new(&config), name: table.clone() };
     let report = match task.as_str() {
-        "digest" => match table.digest().await {
+        "digest" | "census" => match table.digest(task == "census").await {
             Ok(digest) => {
                 println!("{digest}");
                 return ExitCode::SUCCESS;
             }
             Err(error) => Err(error),
         },
+        "link" => link::run(&table.name).await.map(|()| Report::default()).map_err(table::text),
+        "contest" => {
+            let until = Until::stopped();
+            let (ordered, report) =
+                tokio::join!(until.stop_on_order(), contested::write(&table, &until));
+            ordered.map(|()| report).map_err(table::text)
+        }
         "make" => table.make().await.map(|()| Report::default()),
         "delete" => table.delete().await.map(|()| Report::default()),
         "follow" => stream::follow(&table, &aws_sdk_dynamodbstreams::Client::new(&config)).await,

@@ -44,14 +44,20 @@ impl Table {
         self.client.delete_table().table_name(&self.name).send().await.map(drop).map_err(text)
     }
 
-    /// The number of its items and a hash of them, in whatever order they are scanned.
-    pub(crate) async fn digest(&self) -> Result<String, String> {
+    /// The number of its items and a hash of them, in whatever order they are scanned. A `census` begins with how many are `own/WRITER/…`, and
+    /// of how many writers.
+    pub(crate) async fn digest(&self, census: bool) -> Result<String, String> {
         let scan = self.client.scan().table_name(&self.name).consistent_read(true);
         let items = scan.into_paginator().items().send().try_collect().await.map_err(text)?;
         let count = items.len();
+        let ids = items.iter().filter_map(|item| item.get("id")?.as_s().ok());
+        let own: Vec<&str> =
+            ids.filter_map(|id| id.strip_prefix("own/")?.split('/').next()).collect();
+        let census = census
+            .then(|| format!("own={} writers={} ", own.len(), BTreeSet::from_iter(&own).len()));
         let items = items.into_iter().map(|item| format!("{:?}", BTreeMap::from_iter(item)));
         let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one(BTreeSet::from_iter(items));
-        Ok(format!("items={count} digest={hash:016x}"))
+        Ok(format!("{}items={count} digest={hash:016x}", census.unwrap_or_default()))
     }
 
     /// The ARN of its stream.
@@ -63,6 +69,11 @@ impl Table {
 
     pub(crate) async fn put(&self, id: &str, value: u64) -> Result<(), String> {
         self.put_item(id, value).send().await.map(drop).map_err(text)
+    }
+
+    pub(crate) async fn remove(&self, id: &str) -> Result<(), String> {
+        let request = self.client.delete_item().table_name(&self.name);
+        request.key("id", AttributeValue::S(id.to_owned())).send().await.map(drop).map_err(text)
     }
 
     /// Puts an item in the place of one with this value, or of none. Whether it was so.

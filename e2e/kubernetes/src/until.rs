@@ -1,7 +1,13 @@
 //! When writers end.
 
+use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+
+use tokio::io::AsyncWriteExt;
+use tokio::net::TcpListener;
+
+use crate::link::{DONE, read_order};
 
 /// After so many tries each, or when they are stopped.
 #[derive(Clone)]
@@ -21,6 +27,14 @@ impl Until {
 
     pub(crate) fn stop(&self) {
         self.is_stopped.store(true, Ordering::Relaxed);
+    }
+
+    /// Stops the writers at the first request to the port 8080. An item would stop those of other regions, too.
+    pub(crate) async fn stop_on_order(&self) -> io::Result<()> {
+        let (mut stream, _) = TcpListener::bind("0.0.0.0:8080").await?.accept().await?;
+        read_order(&mut stream).await?;
+        self.stop();
+        stream.write_all(DONE).await
     }
 
     /// Whether that is so for a writer that has tried so often.

@@ -11,6 +11,7 @@ mod mistakes;
 mod obstacles;
 mod operators;
 mod prometheus;
+mod regions;
 mod released;
 mod scaling;
 mod settings;

@@ -7,6 +7,7 @@ use kube::runtime::wait::conditions::is_pod_running;
 use serde_json::json;
 
 use crate::namespace::{Namespace, table};
+use crate::step::step;
 
 /// The Secret with the settings for applications.
 const SECRET: &str = "stator-access-key";
@@ -80,6 +81,36 @@ impl App {
         pod.spec.and_then(|spec| spec.node_name).expect("it runs")
     }
 
+    /// The address of its pod, once that runs.
+    pub(crate) async fn address(&self) -> String {
+        let pod = self
+            .namespace
+            .until(self.namespace.api(), "a pod runs", &self.pod, is_pod_running())
+            .await;
+        pod.and_then(|it: Pod| it.status?.pod_ip).expect("it has an address")
+    }
+
+    /// Gives it an order on its port, and waits until that is carried out.
+    pub(crate) async fn order(&self, order: &str) {
+        let path = format!(
+            "/api/v1/namespaces/{}/pods/{}:8080/proxy/{order}",
+            self.namespace.name, self.pod
+        );
+        let request = http::Request::get(path).body(Vec::new()).expect("a request");
+        let answer =
+            step(&format!("{}: {order}", self.pod), self.namespace.client.request_text(request))
+                .await;
+        answer.expect("it takes orders");
+    }
+
+    /// Stops a `contest`, and prints its report.
+    pub(crate) async fn interrupt(self) -> Outcome {
+        self.order("stop").await;
+        let found = self.end("it has stopped").await;
+        println!("           {}", found.figures());
+        found
+    }
+
     /// Waits for its end.
     pub(crate) async fn end(self, what: &str) -> Outcome {
         let ended = |pod: Option<&Pod>| matches!(phase(pod), Some("Succeeded" | "Failed"));
@@ -123,6 +154,12 @@ impl App {
 impl Outcome {
     fn figures(&self) -> &str {
         self.printed.lines().next().unwrap_or_default()
+    }
+
+    /// How many writes were acknowledged.
+    pub(crate) fn writes(&self) -> u64 {
+        let figure = self.figures().split(' ').find_map(|it| it.strip_prefix("writes="));
+        figure.and_then(|it| it.parse().ok()).expect("a report has it")
     }
 
     /// Whether no answer was wrong, even if requests failed.

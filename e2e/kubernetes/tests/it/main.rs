@@ -28,5 +28,6 @@ mod nodes;
 mod operator;
 mod pool;
 mod pool_rules;
+mod regions;
 mod released;
 mod step;

@@ -151,7 +151,15 @@ impl Namespace {
     /// What there is, to find out why a test failed.
     async fn describe(&self) -> String {
         let mut all = String::new();
-        for kind in ["Table", "NodePool", "ObjectStore", "Backup", "BackupSchedule"] {
+        for kind in [
+            "Table",
+            "NodePool",
+            "ObjectStore",
+            "Backup",
+            "BackupSchedule",
+            "RemoteCluster",
+            "GlobalTable",
+        ] {
             for object in self.ours(kind).list(&ListParams::default()).await.into_iter().flatten() {
                 let status = object.data.get("status");
                 all.push_str(&format!("{kind} {}: {status:?}\n", object.name_any()));
