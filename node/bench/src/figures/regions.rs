@@ -93,6 +93,9 @@ fn lag(bench: &Bench) -> Result<Vec<Row>> {
             .noted(note),
         Row::single("lag above the link's delay, p99", "ms", Basis::Wall, p99)
             .held_to(Goal::at_most(300.0, 1_000.0)),
+        // The lag says nothing if the load has fallen behind its schedule.
+        Row::single("writes a second meanwhile", "/s", Basis::Wall, load.rate())
+            .held_to(Goal::at_least(0.98 * WRITES_PER_SECOND, 0.9 * WRITES_PER_SECOND)),
     ])
 }
 
