@@ -34,17 +34,15 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 const CERTIFICATE_TIME: Duration = Duration::from_secs(2);
 
 impl RegionPort {
-    /// Has a node answer other clusters here, and dial them. It knows its cluster by now.
+    /// Has a node answer other clusters here, and dial them, from when it knows its cluster.
     ///
     /// # Errors
     /// If the listener cannot be used.
     pub(crate) fn open(self, node: &Arc<Node>) -> io::Result<()> {
         let Self { listener, tls } = self;
-        let cluster = node.look(|catalog| catalog.cluster()).ok_or(io::ErrorKind::NotConnected)?;
         listener.set_nonblocking(true)?;
         let listener = TcpListener::from_std(listener)?;
         tracing::info!(address = %listener.local_addr()?, "other regions are answered");
-        node.dial_with(Dialler::new(node.service().region.clone(), cluster, tls.clone()));
         if let Some(tls) = &tls {
             tokio::spawn(Arc::clone(tls).follow_files(CERTIFICATE_TIME, "regions"));
         }
@@ -54,6 +52,14 @@ impl RegionPort {
 }
 
 async fn serve(listener: TcpListener, node: Arc<Node>, tls: Option<Arc<Tls>>) {
+    // A new node serves even if its catalog has had no leader yet.
+    let cluster = loop {
+        match node.look(|catalog| catalog.cluster()) {
+            Some(cluster) => break cluster,
+            None => node.changed(ACCEPT_PAUSE).await,
+        }
+    };
+    node.dial_with(Dialler::new(node.service().region.clone(), cluster, tls.clone()));
     let places = Places::new(CONNECTIONS);
     loop {
         let Ok((stream, _)) = listener.accept().await else {
