@@ -36,6 +36,8 @@ const REGIONS_PORT: u16 = 17_403;
 pub const CLUSTER: &str = "00112233445566778899aabbccddeeff";
 /// No load balancer goes by these nodes.
 const NO_DELAY: &str = "shutdownDelaySeconds: 0\n";
+/// Else streams lose records early on a machine whose disk is nearly full.
+const KEEP_STREAMS: &str = "streams: {keepWhenFull: true}\n";
 
 /// How long a member that serves may take until it says that it is ready: it may have to catch up.
 const READY_LIMIT: Duration = Duration::from_secs(60);
@@ -142,7 +144,7 @@ impl Cluster {
         let member = |(at, address): (usize, &Ipv4Addr)| {
             let site = Site::of_member(|data| {
                 let tls = home.authority.as_ref().map(|_| tls(data)).unwrap_or_default();
-                configuration(at, &addresses, data, Some(home)) + NO_DELAY + &tls
+                configuration(at, &addresses, data, Some(home)) + NO_DELAY + KEEP_STREAMS + &tls
             });
             if let Some(authority) = &home.authority {
                 authority.issue(&home.id, &name(at), *address, site.path());

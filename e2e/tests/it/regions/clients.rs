@@ -5,7 +5,7 @@ use std::path::Path;
 use stator_e2e::client::ACCESS_KEY;
 use stator_e2e::cluster::free_addresses;
 use stator_e2e::regions::{REGIONS, Security, World};
-use stator_e2e::site::binary;
+use stator_e2e::site::{Site, binary};
 
 use crate::clients::{client_programs, output_of, repository};
 use crate::tour::drill;
@@ -26,7 +26,8 @@ async fn boto3_manages_replicas_unmodified() {
 #[tokio::test]
 async fn the_failover_of_the_manual_works_as_it_stands() {
     let (commands, expected) = drill("docs/global-tables.md", "does not answer");
-    let (folder, host) = (tempfile::tempdir().unwrap(), free_addresses(1)[0].to_string());
+    // A site keeps the logs of the nodes if the test fails.
+    let (folder, host) = (Site::new(), free_addresses(1)[0].to_string());
     std::os::unix::fs::symlink(binary().canonicalize().unwrap(), folder.path().join("stator-node"))
         .unwrap();
     // The drill starts nodes. They end with its shell, and `timeout` ends that.
