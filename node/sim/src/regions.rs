@@ -146,7 +146,8 @@ impl<'a> Run<'a> {
         last.filter(|_| self.plan.behind > 0)
             .into_iter()
             .for_each(|it| it.set_behind(self.plan.behind));
-        self.wait(|run| {
+        // Things go wrong already, and a node may be away for most of a minute.
+        self.wait(10 * healing::PATIENCE, |run| {
             let repairs = (0..count).filter(|at| run.repair(*at)).count();
             if run.table(0).is_none() {
                 run.create(0);

@@ -12,7 +12,7 @@ use crate::violation::{Verdict, Violation};
 /// Milliseconds between two looks.
 const LOOK_EVERY: u64 = 100;
 /// Milliseconds that anything may take while nothing goes wrong.
-const PATIENCE: u64 = 60_000;
+pub(super) const PATIENCE: u64 = 60_000;
 
 impl Run<'_> {
     /// Heals the clusters, and once they serve, links and clocks.
@@ -22,7 +22,7 @@ impl Run<'_> {
             region.wakes_at = 0;
             region.world.as_mut().map_or(Ok(()), |world| world.heal(self.time))?;
         }
-        self.wait(|run| {
+        self.wait(PATIENCE, |run| {
             match run.worlds().all(|it| it.serves() && it.tasks(Purpose::Client) == 0) {
                 true => Ok(None),
                 false => Ok(Some("a cluster does not serve".to_owned())),
@@ -40,7 +40,7 @@ impl Run<'_> {
     /// Waits until members are steady, hold the same, and have dropped their tombstones.
     pub(super) fn converge(&mut self) -> Verdict {
         let (mut since, mut changes) = (self.time, self.model.changes());
-        self.wait(|run| {
+        self.wait(PATIENCE, |run| {
             let repairs = (0..run.regions.len()).filter(|at| run.repair(*at)).count();
             let is_asked = repairs > 0 || run.worlds().any(|it| it.tasks(Purpose::Owner) > 0);
             let tables: Vec<_> = run.tables().collect();
@@ -85,18 +85,16 @@ impl Run<'_> {
         self.model.all_count(&tables, self.plan.is_patient)
     }
 
-    /// Goes on until `missing` finds nothing.
+    /// Goes on until `missing` finds nothing, for so many milliseconds at most.
     pub(super) fn wait(
         &mut self,
+        patience: u64,
         mut missing: impl FnMut(&mut Self) -> Result<Option<String>, Violation>,
     ) -> Verdict {
-        let limit = self.time + PATIENCE;
+        let limit = self.time + patience;
         while let Some(what) = missing(self)? {
             if self.time > limit {
-                return Err(Violation::new(
-                    NAME,
-                    format!("after {PATIENCE} ms without a fault {what}"),
-                ));
+                return Err(Violation::new(NAME, format!("after {patience} ms {what}")));
             }
             self.go_until(self.time + LOOK_EVERY)?;
         }

@@ -17,6 +17,10 @@ use crate::regions::{Port, Report};
 use crate::trace::Trace;
 use crate::violation::{Verdict, Violation};
 
+/// Commands of operators that may wait at one time. Trouble is drawn in each turn and each command takes turns, so without a
+/// leader of the catalog they would multiply until no time passes.
+const COMMANDS: usize = 8;
+
 /// What a cluster has that is one of several.
 pub(super) struct Region {
     pub(super) port: Arc<Port>,
@@ -67,7 +71,7 @@ impl<'a> World<'a> {
             self.begin_life(at)?;
             self.end_life(at)?;
         }
-        if !self.is_calm {
+        if !self.is_calm && self.tasks(Purpose::Operator) < COMMANDS {
             self.trouble();
         }
         let turn = self.draw_turn();
