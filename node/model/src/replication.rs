@@ -96,6 +96,17 @@ pub struct SettingsChanged {
     pub class: u64,
 }
 
+impl SettingsChanged {
+    /// Of settings that are older than the global table. A table that joins with settings of its own has 0, and follows them.
+    pub const BEFORE_JOINING: u64 = 1;
+    const FIRST: Self = Self {
+        billing: Self::BEFORE_JOINING,
+        indexes: Self::BEFORE_JOINING,
+        time_to_live: Self::BEFORE_JOINING,
+        class: Self::BEFORE_JOINING,
+    };
+}
+
 /// See the module. A table keeps it when it is global no more.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Replication {
@@ -157,7 +168,8 @@ impl Replication {
     /// That of a table which has never had another member.
     pub fn alone(region: &str, table: TableId) -> Self {
         let (region, table) = (region.to_owned(), Some(table));
-        Self::beginning_with(Member { region, life: 0, table, phase: Phase::Active })
+        let here = Member { region, life: 0, table, phase: Phase::Active };
+        Self { changed: SettingsChanged::FIRST, ..Self::beginning_with(here) }
     }
 
     /// That of a table which is this member, and knows no other.

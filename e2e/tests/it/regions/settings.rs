@@ -2,10 +2,11 @@
 
 use aws_sdk_dynamodb::types::{IndexStatus, TableClass, TableDescription, Tag, TimeToLiveStatus};
 use serde_json::json;
-use stator_e2e::regions::{LIMIT, Security, State, Table, World, items};
+use stator_e2e::regions::{LIMIT, REGIONS, Security, State, Table, World, items};
 use stator_e2e::wait::until_ok;
 
 use super::{enable_expiry, new_index};
+use crate::released::admin::ask;
 
 fn has_index(table: &TableDescription) -> bool {
     table.global_secondary_indexes().iter().any(|it| it.index_status == Some(IndexStatus::Active))
@@ -89,5 +90,33 @@ async fn indexes_expiry_class_and_billing_travel_and_tags_and_protection_do_not(
     world.until_members("orders", &[1, 2]).await;
     world.until_members("orders", &[0]).await;
     assert_eq!(first.items().await, items(&[("kept", "new")]));
+    world.assert_sound();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_table_that_has_waited_takes_the_settings_of_the_one_that_adds_it() {
+    let mut world = World::start(&[1, 1], Security::Plain).await;
+    let [first, second] = [0, 1].map(|at| world.table(at, "orders"));
+    first.create().await;
+    second.create().await;
+    first.put("kept", "old").await;
+    first.update(new_index()).await.unwrap();
+    first.until_described(has_index).await;
+    second.update(json!({"TableClass": "STANDARD_INFREQUENT_ACCESS"})).await.unwrap();
+    second.until_described(|_| true).await;
+
+    let declared = json!({"regions": REGIONS[..2]});
+    for at in [1, 0] {
+        let ip = world[at].addresses()[0].ip();
+        let (status, answer) = ask(ip, "PUT /v1/tables/orders/replicas", &declared).await;
+        assert_eq!(status, "200", "{answer}");
+    }
+    until_indexed(&second, &[("kept", "old")]).await;
+    let is_standard = |table: &TableDescription| {
+        let class = table.table_class_summary().and_then(|it| it.table_class());
+        class != Some(&TableClass::StandardInfrequentAccess)
+    };
+    second.until_described(is_standard).await;
+    first.until_described(|it| has_index(it) && is_standard(it)).await;
     world.assert_sound();
 }

@@ -14,7 +14,8 @@ use std::time::Duration;
 
 use stator_catalog::{Claim, Command, Outcome};
 use stator_model::{
-    PartitionId, Phase, RegionId, Replication, TableDescription, TableId, TableStatus, Timestamp,
+    PartitionId, Phase, RegionId, Replication, SettingsChanged, TableDescription, TableId,
+    TableStatus, Timestamp,
 };
 use stator_operation::Operation;
 
@@ -286,7 +287,9 @@ async fn follow(
     let is_ruled = Claim::Region.owner_of(&table).is_err()
         || here.may_change(Operation::UpdateTable, &table.name).is_err();
     // Two tables that objects have declared may differ from the start.
-    let is_later = |other: u64, own: u64| other > own || is_ruled && other == own;
+    let is_later = |other: u64, own: u64| {
+        other > own || is_ruled && (other == own || own <= SettingsChanged::BEFORE_JOINING)
+    };
     let mut update = settings::to_follow(&table, theirs, is_later);
     let mut differs = (is_ruled && !update.is_empty()).then(|| update.to_string());
     if !is_ruled && !update.is_empty() && !update.has_to_wait(&table) {
