@@ -171,13 +171,13 @@ impl Catalog {
         let table = self.named(name)?;
         let owner = claim.owner_of(table)?;
         self.check_owner(&owner)?;
+        if *claim == Claim::Client && update.settings.tags == TagUpdate::Keep {
+            region::check_steady(table)?;
+        }
         check_active(table)?;
         let mut updated = TableDescription { owner, ..update::updated(table, update, now)? };
         self.check_level(updated.settings != table.settings, level_of_settings(&updated.settings))?;
         self.archive_as_needed(&mut updated, now);
-        if *claim == Claim::Client && update.settings.tags == TagUpdate::Keep {
-            region::check_steady(table)?;
-        }
         if table.global().is_some() && updated.streams != table.streams {
             return Err(RegionRefusal::StreamNeeded.into());
         }
@@ -249,10 +249,8 @@ impl Catalog {
     fn delete_table(&self, name: &str, now: UnixMillis) -> Result<Decision, Refusal> {
         let table = self.named(name)?;
         Claim::Client.owner_of(table)?;
+        region::check_steady(table)?;
         check_deletion(table)?;
-        if table.status != TableStatus::Deleting {
-            region::check_steady(table)?;
-        }
         Ok(self.deleting(TableDescription::clone(table), now))
     }
 

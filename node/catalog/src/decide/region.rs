@@ -111,9 +111,11 @@ fn with_stream(
     })
 }
 
-/// Refuses a client while a member joins or leaves, as the service does.
+/// Refuses a client while a member joins or leaves, as the service does. A table that is created or deleted has answers of its own.
 pub(super) fn check_steady(table: &TableDescription) -> Result<(), RegionRefusal> {
-    table.global().filter(|it| !it.is_steady()).map_or(Ok(()), |_| Err(RegionRefusal::UnderWay))
+    let serves = matches!(table.status, TableStatus::Active | TableStatus::Updating);
+    let is_under_way = serves && table.global().is_some_and(|it| !it.is_steady());
+    if is_under_way { Err(RegionRefusal::UnderWay) } else { Ok(()) }
 }
 
 /// A table that is deleted leaves its global table.
