@@ -201,6 +201,19 @@ impl Replication {
         joined
     }
 
+    /// That of this open table after it has joined as `member`. Its own offers are withdrawn: a table that takes one of them late
+    /// has no floor of the global table here, and must not become a member of it.
+    #[must_use]
+    pub fn after_joining(&self, member: Member, offered: &Self) -> Self {
+        let mut joined = Self::joining(member, offered);
+        for (_, own, _) in self.members().skip(1) {
+            if !joined.members().any(|(_, it, _)| it.is(own) && it.table.is_some()) {
+                joined.know(&Member { phase: Phase::Gone, ..own.clone() });
+            }
+        }
+        joined
+    }
+
     /// All members, the table here first.
     pub fn members(&self) -> impl Iterator<Item = (RegionId, &Member, &Link)> {
         (0..).zip(&self.members).map(|(id, (member, link))| (RegionId(id), member, link))

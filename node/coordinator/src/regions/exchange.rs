@@ -146,16 +146,16 @@ fn step(catalog: &Catalog, region: &str, source: &TableDescription, theirs: &Rep
             table.status.name()
         )));
     }
-    if !table.replication.as_ref().is_some_and(|it| it.is_open) {
+    let Some(ours) = table.replication.as_ref().filter(|it| it.is_open) else {
         return Step::Answer(Answer::refused(format!(
             "it has a table {name:?} of its own: delete that, or let an empty one wait by a GlobalTable"
         )));
-    }
+    };
     if let Err(mismatch) = TableDefinition::of(source).update_of(table) {
         return Step::Answer(Answer::refused(format!("it has a table {name:?}, and {mismatch}")));
     }
     let member = Member { table: Some(table.id), ..offered.clone() };
-    Step::Change(Arc::clone(table), Replication::joining(member, theirs))
+    Step::Change(Arc::clone(table), ours.after_joining(member, theirs))
 }
 
 /// Whether two tables are members of one global table: the other has the table here as a member, or has offered it to become one and

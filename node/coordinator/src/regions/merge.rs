@@ -44,6 +44,8 @@ fn merges(table: &Arc<TableDescription>, region: &str, shipment: Shipment) -> Op
     let (members, named) = (table.global()?, shipment.members);
     let id = |number: u32| named.get(&number).and_then(|it| members.id_of(&it.region, it.life));
     let from = id(0).filter(|_| named.get(&0).is_some_and(|it| it.region == region))?;
+    // IMPORTANT: until a member's table is known, the one here may still join another global table, which numbers its members anew.
+    members.member(from)?.table?;
     let merge = |Write { item, is_delete, at, member }| {
         let stamp = Stamp { at: Timestamp::from_bits(at), region: id(member)? };
         // A copy: the leader keeps it for a while, and it shares the memory of the whole message.

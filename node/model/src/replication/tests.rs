@@ -95,3 +95,16 @@ fn a_table_that_has_left_is_another_member_of_no_other() {
     assert_eq!(a.id_of("b", b.here().life), None);
     assert_eq!(b.remove("b", true), Err(MemberRefusal::NotFound("b".to_owned())));
 }
+
+#[test]
+fn a_table_that_joins_withdraws_its_own_offers() {
+    let (mut empty, mut source) =
+        (Replication::alone("a", table(1)), Replication::alone("b", table(2)));
+    for (offering, region) in [(0, "b"), (0, "c"), (1, "a"), (1, "c")] {
+        [&mut empty, &mut source][offering].add(region).expect("it has no replica");
+    }
+    let (_, offered, _) = source.peers().next().expect("it was added");
+    let joined = empty.after_joining(Member { table: Some(table(1)), ..offered.clone() }, &source);
+    let phases: Vec<_> = joined.members().map(|(_, it, _)| (&*it.region, it.phase)).collect();
+    assert_eq!(phases, [("a", Phase::Joining), ("b", Phase::Active), ("c", Phase::Gone)]);
+}
