@@ -226,6 +226,10 @@ impl Rounds {
         }
         if has_all_copies(&members, replies) {
             members.advance(RegionId::HERE, Phase::Active);
+        } else if has_no_source(&members, replies) {
+            let what = "the regions with all items have left before it had them: it leaves too";
+            trouble(here, table, RegionId::HERE, what);
+            members.advance(RegionId::HERE, Phase::Gone);
         }
         Some(members)
     }
@@ -262,6 +266,15 @@ fn has_all_copies(ours: &Replication, replies: &BTreeMap<RegionId, Reply>) -> bo
             let mut links =
                 agreeing(ours, replies.get(&id)).into_iter().flat_map(Replication::members);
             links.any(|(_, member, link)| member.is(ours.here()) && link.has_copy)
+        })
+}
+
+/// Whether the table here and all others join, and say so themselves. Then none will ever have all items.
+fn has_no_source(ours: &Replication, replies: &BTreeMap<RegionId, Reply>) -> bool {
+    ours.is_global()
+        && ours.here().phase == Phase::Joining
+        && ours.peers().filter(|(_, member, _)| member.table.is_some()).all(|(id, member, _)| {
+            member.phase == Phase::Joining && agreeing(ours, replies.get(&id)).is_some()
         })
 }
 
