@@ -59,7 +59,9 @@ impl Run<'_> {
                 return if waited < AGREE_WITHIN { Ok(Some(seen)) } else { Err(late()) };
             }
             // An old request may still make a table.
-            let is_busy = run.worlds().any(|it| it.tasks(Purpose::OtherRegion) > 0);
+            let is_busy = run
+                .worlds()
+                .any(|it| it.tasks(Purpose::OtherRegion) > 0 || !it.is_catalog_everywhere());
             Ok(run
                 .model
                 .leftover(&tables)
@@ -78,6 +80,7 @@ impl Run<'_> {
     /// Lets each cluster come to rest, and compares its stores with the model.
     pub(super) fn check(&mut self) -> Verdict {
         let tables: Vec<Arc<TableDescription>> = self.tables().collect();
+        self.trace.note(format_args!("{} ms --- the end with {} tables", self.time, tables.len()));
         for region in &mut self.regions {
             let Some(world) = &mut region.world else { continue };
             self.model.is_stored(&world.rest_alone()?)?;

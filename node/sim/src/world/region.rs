@@ -1,5 +1,6 @@
 //! A cluster as one of several [regions](crate::regions): the run has it take turns, and gives it clients and trouble.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use stator_catalog::Catalog;
@@ -121,6 +122,19 @@ impl<'a> World<'a> {
         self.catalog().is_some_and(|catalog| catalog.partitions().all(|it| is_served(it.id)))
             && is_served(PartitionId::CATALOG)
             && self.are_transactions_over()
+            && self.is_catalog_everywhere()
+    }
+
+    /// Whether all nodes that take requests have the newest catalog. A lost snapshot is sent again only after half a minute.
+    pub fn is_catalog_everywhere(&self) -> bool {
+        let open = self.nodes.iter().filter(|node| self.may_ask(node));
+        let seen = open.filter_map(|node| {
+            let picture = &node.process.as_ref()?.picture;
+            // The picture follows a moment after an entry is applied.
+            let tables: Vec<_> = picture.catalog.tables().map(|table| table.id).collect();
+            Some((picture.replicas.get(&PartitionId::CATALOG)?.applied(), tables))
+        });
+        seen.collect::<BTreeSet<_>>().len() <= 1
     }
 
     /// One more process is to die soon.
