@@ -317,6 +317,12 @@ impl Cluster {
         }
     }
 
+    /// The process, the place and the admin address of its only member.
+    pub(crate) fn into_only(mut self) -> (Node, Site, SocketAddr) {
+        let Member { node, site, address } = self.members.pop().expect("it has a member");
+        (node.expect("it runs"), site, SocketAddr::from((address, ADMIN_PORT)))
+    }
+
     /// Where a member keeps its data.
     pub fn data(&self, at: usize) -> PathBuf {
         self.members.get(at).expect("the cluster has this member").site.data()

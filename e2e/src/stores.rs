@@ -16,6 +16,7 @@ use tokio::process::Command;
 
 use self::load::Digest;
 use crate::client::{client, make_table, status};
+use crate::cluster::Cluster;
 use crate::site::{Node, Site, binary};
 use crate::writers::PK;
 
@@ -46,7 +47,7 @@ impl Store {
     }
 }
 
-/// A process of `stator-node dev` that has the table [`TABLE`].
+/// A node on its own that has the table [`TABLE`].
 #[derive(Debug)]
 pub struct Database {
     // Before the site: a process ends before its files go.
@@ -60,7 +61,7 @@ pub struct Database {
 }
 
 impl Database {
-    /// Starts one on an empty place, and makes its table.
+    /// Starts `dev` on an empty place, and makes its table.
     ///
     /// # Panics
     /// If it does not serve.
@@ -70,7 +71,7 @@ impl Database {
         database
     }
 
-    /// Starts one on the files that are there.
+    /// Starts `dev` on the files that are there.
     ///
     /// # Panics
     /// If it does not serve.
@@ -81,6 +82,28 @@ impl Database {
         let admin = line.split_whitespace().find_map(|word| word.strip_prefix("http://"));
         let admin = admin.expect("it prints the address for operators").to_owned();
         Self { client: client(&node), node, site, admin, limit: LIMIT }
+    }
+
+    /// Starts `serve` with these lines at the end of its configuration, and makes its table. It has no object store.
+    ///
+    /// # Panics
+    /// If it does not serve.
+    pub async fn serve(more: &str) -> Self {
+        let (node, site, admin) = Cluster::start_configured(1, more).await.into_only();
+        let client = client(&node);
+        make_table(&client, TABLE, PK, None).await;
+        Self { client, node, site, admin: admin.to_string(), limit: LIMIT }
+    }
+
+    /// Replaces the process of [`serve`](Self::serve) by a new one.
+    ///
+    /// # Panics
+    /// If it does not serve.
+    pub async fn serve_again(self) -> Self {
+        let (admin, limit) = (self.admin.clone(), self.limit);
+        let site = self.stop().await;
+        let node = site.start().await;
+        Self { client: client(&node), node, site, admin, limit }
     }
 
     /// Ends it, and returns its files.

@@ -13,7 +13,6 @@ use aws_sdk_dynamodb::types::{
 };
 use stator_e2e::effort::Effort;
 use stator_e2e::run::{cases, evidence};
-use stator_e2e::site::Site;
 use stator_e2e::stores::load::{Digest, NOISE, noise};
 use stator_e2e::stores::{BUCKET, Database, TABLE, next_second};
 use stator_e2e::writers::{PK, number};
@@ -28,8 +27,10 @@ const BATCH: u64 = 25;
 const BATCHES_AT_ONCE: usize = 4;
 /// The first is there to compare with: what the store of a node takes for so many items.
 const PHASES: [&str; 5] = ["written", "archived", "restored", "exported", "imported"];
-/// By how much a peak may be higher, in MiB: a smaller table does not fill the caches and buffers of a node.
-const MARGIN: u64 = 256;
+/// So little that the smaller table fills it too. Else the larger one would only show how large the caches are.
+const STORE_MEMORY: &str = "memory: {cacheMib: 8, writeBufferMib: 32}\n";
+/// By how much a peak may be higher, in MiB: a longer run has more occasions for one.
+const MARGIN: u64 = 64;
 
 async fn fill(client: &Client, megabytes: u64) -> Digest {
     let (mut digest, mut batches) = (Digest::default(), JoinSet::new());
@@ -59,7 +60,6 @@ async fn fill(client: &Client, megabytes: u64) -> Digest {
 
 /// Returns the prefix of the files with items.
 async fn export(database: &Database) -> String {
-    fs::create_dir_all(database.site().data().join("objects").join(BUCKET)).expect("there is room");
     let table = database.client.describe_table().table_name(TABLE).send().await;
     let table = table.expect("it is there").table.and_then(|it| it.table_arn);
     let export = database.client.export_table_to_point_in_time().set_table_arn(table);
@@ -93,8 +93,7 @@ async fn phase<T>(
     peaks: &mut Vec<u64>,
     work: impl AsyncFnOnce(&Database) -> T,
 ) -> (Database, T) {
-    let mut database = Database::on(database.stop().await).await;
-    database.limit = Duration::from_secs(3600);
+    let database = database.serve_again().await;
     let (effort, began) = (Effort::of(database.process()), Instant::now());
     let output = work(&database).await;
     let (name, peak) = (PHASES.get(peaks.len()).expect("a phase"), effort.peak() / 1024);
@@ -105,7 +104,12 @@ async fn phase<T>(
 
 async fn peaks(megabytes: u64) -> Vec<u64> {
     println!("a table of {megabytes} MB");
-    let (database, mut peaks) = (Database::start(Site::new()).await, Vec::new());
+    let (mut database, mut peaks) = (Database::serve(STORE_MEMORY).await, Vec::new());
+    database.limit = Duration::from_secs(3600);
+    let objects = database.site().path().join("objects");
+    fs::create_dir_all(objects.join(BUCKET)).expect("there is room");
+    let declare = format!("object-store put default file://{}", objects.display());
+    assert!(database.admin(&declare).await.0, "the folder is declared");
     let write = async |database: &Database| fill(&database.client, megabytes).await;
     let (database, expected) = phase(database, &mut peaks, write).await;
     let (database, ()) = phase(database, &mut peaks, Database::enable_recovery).await;
