@@ -134,7 +134,7 @@ impl<'a> World<'a> {
             let tables: Vec<_> = picture.catalog.tables().map(|table| table.id).collect();
             Some((picture.replicas.get(&PartitionId::CATALOG)?.applied(), tables))
         });
-        seen.collect::<BTreeSet<_>>().len() <= 1
+        self.catalog().is_some() && seen.collect::<BTreeSet<_>>().len() <= 1
     }
 
     /// One more process is to die soon.
