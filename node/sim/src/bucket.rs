@@ -25,6 +25,8 @@ pub struct RemoteBucket {
     objects: Arc<MemoryBucket>,
     /// True milliseconds since the run began.
     time: Arc<AtomicU64>,
+    /// Milliseconds that all clocks have skipped.
+    skipped: Arc<AtomicU64>,
     state: Mutex<State>,
 }
 
@@ -66,12 +68,14 @@ impl State {
 impl RemoteBucket {
     /// An empty one, without faults. Its clock is true.
     pub fn new(random: Random) -> Self {
-        let time = Arc::new(AtomicU64::new(0));
-        let shown = Arc::clone(&time);
-        let clock = move || Clock::exact().now(shown.load(Ordering::Relaxed)).wall;
+        let [time, skipped] = [(); 2].map(|()| Arc::new(AtomicU64::new(0)));
+        let shown = [&time, &skipped].map(Arc::clone);
+        let clock = move || {
+            Clock::exact().now(shown.iter().map(|it| it.load(Ordering::Relaxed)).sum()).wall
+        };
         let (faults, due) = Default::default();
         let state = Mutex::new(State { random, faults, gone_until: 0, due, numbers: 0 });
-        Self { objects: Arc::new(MemoryBucket::new(clock)), time, state }
+        Self { objects: Arc::new(MemoryBucket::new(clock)), time, skipped, state }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -99,6 +103,11 @@ impl RemoteBucket {
         self.time.store(time, Ordering::Relaxed);
         let due: Vec<_> = self.lock().due.extract_if(..=(time, u64::MAX), |_, _| true).collect();
         due.into_iter().for_each(|(_, happen)| happen());
+    }
+
+    /// Sets its clock forward.
+    pub fn skip(&self, millis: u64) {
+        self.skipped.fetch_add(millis, Ordering::Relaxed);
     }
 
     /// When the next thing happens, if anything is under way.

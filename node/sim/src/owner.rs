@@ -30,6 +30,8 @@ pub enum Wish {
     Restore(Wanted, Option<String>),
     /// Not the owner's: puts of a restore arrive once more, long after its end.
     LatePuts(Vec<PutItem>),
+    /// Nor this: the time for a round of housekeeping has come.
+    Housekeeping,
 }
 
 /// What a node has said of the archive.
@@ -67,6 +69,7 @@ impl Wish {
             }
             Self::Restore(wanted, into) => format!("{wanted:?} into {into:?}"),
             Self::LatePuts(puts) => format!("{} late puts", puts.len()),
+            Self::Housekeeping => "housekeeping".to_owned(),
         }
     }
 
@@ -96,6 +99,7 @@ impl Wish {
                     let _ = propose(here, Command::CreateTable(new.into())).await;
                 }
             }
+            Self::Housekeeping => archive::keep_house(here).await,
             Self::LatePuts(puts) => {
                 for put in puts {
                     let _ = archive::load(here, vec![put]).await;

@@ -50,8 +50,22 @@ impl Stores {
 
     /// The store of this name as the checks read it: at once, and without faults.
     pub fn open(&self, name: &str, cluster: ClusterId, random: &mut Random) -> Archive {
+        self.open_through((self.folder(name), name), cluster, random)
+    }
+
+    /// Its objects, in the same way.
+    pub fn folder(&self, name: &str) -> Arc<dyn Bucket> {
+        Within::folder(self.bucket.objects(), name)
+    }
+
+    /// The store of this name, with its objects read from this bucket.
+    pub fn open_through(
+        &self,
+        (bucket, name): (Arc<dyn Bucket>, &str),
+        cluster: ClusterId,
+        random: &mut Random,
+    ) -> Archive {
         let keys = (self.declared(name).keys.0.clone(), random.secret());
-        let bucket = Within::folder(self.bucket.objects(), name);
         Archive::new(bucket, cluster, keys, (self.plan.sizes, in_memory()))
     }
 }

@@ -11,6 +11,7 @@
 
 mod archive;
 mod calls;
+mod days;
 mod lists;
 mod messages;
 mod own;
@@ -175,6 +176,9 @@ impl<'a> World<'a> {
     pub fn run(mut self) -> Result<Summary, Violation> {
         if self.plan.formed {
             self.form()?;
+        }
+        if let Some(days) = self.plan.archive.and_then(|it| it.days) {
+            return self.live_for(days).map(|()| self.summary);
         }
         self.live()?;
         for loss in [Some(Loss::Power), None] {

@@ -1,12 +1,9 @@
 //! A year of roll-up and retention.
 
 use std::collections::BTreeSet;
-use std::ops::Range;
-use std::sync::{Arc, Mutex};
 
-use bytes::Bytes;
-use stator_archive::{Bucket, Error, GRACE_MILLIS, Listed, MemoryBucket, Needs, Pending};
-use stator_model::{KeyRange, RecoveryDays, Timestamp, UnixMillis, Until};
+use stator_archive::{Bucket, Error, Needs};
+use stator_model::{KeyRange, RecoveryDays, Timestamp, Until};
 
 use crate::table::{DAY, HOUR, START, Table, done, open, seeds};
 
@@ -18,65 +15,8 @@ fn keep_house(table: &Table, needs: &Needs) {
     done(table.archive.roll_up(&table.name, table.now())).expect("it is whole");
 }
 
-/// The packs and bases that are older than the window by a day, and that restoring its start or a backup does not read.
-fn idle(table: &Table, needs: &Needs) -> Vec<String> {
-    let from = needs.from.unwrap_or_default().0;
-    let watched = Arc::new(Watched { bucket: Arc::clone(&table.bucket), read: Mutex::default() });
-    let reader = open(&watched, &[1], 1);
-    // The start as retention saw it, a while ago.
-    let start = Until::At(Timestamp::before(UnixMillis(from - GRACE_MILLIS)));
-    for until in needs.instants.iter().chain([&start, &Until::End]) {
-        let mut walk = reader
-            .walk(done(reader.plan(&table.name, &KeyRange::ALL, *until)).expect("it is kept"));
-        while done(walk.next()).expect("it is whole").is_some() {}
-    }
-    let read = watched.read.lock().expect("nothing has panicked");
-    let is_read = |name: &str| {
-        let parts =
-            name.rsplit('-').next().map(|base| format!("/parts/{base}/")).unwrap_or_default();
-        if name.contains("/bases/") {
-            read.iter().any(|it| it.contains(&parts))
-        } else {
-            read.contains(name)
-        }
-    };
-    let all = done(table.bucket.list("")).expect("it is in memory").into_iter();
-    let old = all.filter(|it| it.stored.0 < from - DAY).map(|it| it.name);
-    old.filter(|name| (name.contains("/log/") || name.contains("/bases/")) && !is_read(name))
-        .collect()
-}
-
-/// A bucket that notes what is read.
-struct Watched {
-    bucket: Arc<MemoryBucket>,
-    read: Mutex<BTreeSet<String>>,
-}
-
-impl Bucket for Watched {
-    fn put<'a>(&'a self, name: &'a str, bytes: Bytes) -> Pending<'a, ()> {
-        self.bucket.put(name, bytes)
-    }
-
-    fn get<'a>(&'a self, name: &'a str, range: Range<u64>) -> Pending<'a, Bytes> {
-        self.read.lock().expect("nothing has panicked").insert(name.to_owned());
-        self.bucket.get(name, range)
-    }
-
-    fn list<'a>(&'a self, folder: &'a str) -> Pending<'a, Vec<Listed>> {
-        self.bucket.list(folder)
-    }
-
-    fn folders<'a>(&'a self, folder: &'a str) -> Pending<'a, Vec<String>> {
-        self.bucket.folders(folder)
-    }
-
-    fn delete<'a>(&'a self, name: &'a str) -> Pending<'a, ()> {
-        self.bucket.delete(name)
-    }
-}
-
 #[test]
-fn after_a_year_the_window_and_all_backups_restore_and_nothing_else_is_kept() {
+fn after_a_year_with_late_packs_all_restores_and_nothing_stays_once_nothing_is_needed() {
     for seed in seeds(1) {
         let mut table = Table::new(seed, &[1]);
         let days = RecoveryDays::new(table.random.u64(1..=7)).expect("it is in range");
@@ -123,7 +63,6 @@ fn after_a_year_the_window_and_all_backups_restore_and_nothing_else_is_kept() {
         table.assert_restores(from, seed);
         assert!(instants >= 1000, "{instants}");
 
-        assert_eq!(idle(&table, &needs), [""; 0], "STATOR_SEED={seed}");
         let last =
             |name: &String, from_end| name.rsplit(['/', '-']).nth(from_end).map(str::to_owned);
         let with_parts: BTreeSet<_> =

@@ -9,6 +9,7 @@
 //! Reference: stator-archive; stator-coordinator, `archive`; stator-replica, `archive` and `trim`.
 
 mod committed;
+mod kept;
 mod probes;
 mod reading;
 

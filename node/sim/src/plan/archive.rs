@@ -27,6 +27,8 @@ pub struct ArchivePlan {
     pub asks: u64,
     /// How many tables are restored, at most.
     pub restores: u64,
+    /// The run is so many days without faults of the bucket, instead of seconds with them.
+    pub days: Option<u64>,
 }
 
 /// What a bucket does.
@@ -57,6 +59,14 @@ impl Plan {
         Self { steps: plan.steps + 2_000, ..plan }.with_archive(3, &mut random)
     }
 
+    /// The run of this seed with one node, whose one table is archived for so many days.
+    pub fn archived_for(seed: u64, days: u64) -> Self {
+        let plan = Self { formed: true, names: 1, clients: 0, splits: None, ..Self::plain(seed) };
+        let plan = plan.with_archive(1, &mut Random::new(seed ^ ARCHIVED).fork());
+        let long = |it| ArchivePlan { changes_kept: None, days: Some(days), ..it };
+        Self { archive: plan.archive.map(long), clock_jumps: false, ..plan }
+    }
+
     /// `pace`: how many times more steps the same takes than on one node.
     fn with_archive(self, pace: u64, random: &mut Random) -> Self {
         let faults = Faults {
@@ -82,6 +92,7 @@ impl Plan {
             faults,
             asks: random.within(25, 70) * pace,
             restores: random.below(4),
+            days: None,
         };
         // A step that shortens records to one image may have a megabyte, which short entries do not take.
         let views = if self.longest_entry == LONGEST_ENTRY { random.below(4) } else { 0 };

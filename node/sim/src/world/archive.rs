@@ -98,7 +98,7 @@ impl World<'_> {
         self.nodes.iter().position(|node| node.process.as_ref().is_some_and(leads_the_catalog))
     }
 
-    fn catalog_at(&self, at: usize) -> Option<Arc<Catalog>> {
+    pub(super) fn catalog_at(&self, at: usize) -> Option<Arc<Catalog>> {
         let process = self.nodes.get(at)?.process.as_ref().filter(|it| it.is_open())?;
         Some(Arc::clone(&process.picture.catalog))
     }
@@ -154,7 +154,7 @@ impl World<'_> {
         Some(Wish::Restore(wanted, makes.then(|| format!("{RESTORED}{}", archived.restores))))
     }
 
-    fn wish(&mut self, at: usize, wish: Wish) {
+    pub(super) fn wish(&mut self, at: usize, wish: Wish) {
         let Some(node) = self.nodes.get_mut(at) else { return };
         let Some(process) = &node.process else { return };
         let (moment, place) = (self.moment, at + 1);

@@ -200,22 +200,24 @@ impl World<'_> {
 
     /// Every table takes a write, whatever clocks show and whichever nodes have died.
     fn write_everywhere(&mut self) -> Verdict {
-        for name in 0..self.plan.names {
-            self.writes += 1;
-            let writing = Writing {
-                name,
-                key: KeyNumber(0),
-                number: WriteNumber(self.writes),
-                kind: WriteKind::Put,
-                padding: 0,
-                condition: None,
-                wants: Wants::Nothing,
-                wants_refused: false,
-            };
-            let on = self.draw_member();
-            self.ask_at_rest(Ask::Write(writing), on)?;
-        }
-        Ok(())
+        (0..self.plan.names)
+            .try_for_each(|name| self.write_at_rest(name, KeyNumber(0), WriteKind::Put))
+    }
+
+    pub(super) fn write_at_rest(&mut self, name: u64, key: KeyNumber, kind: WriteKind) -> Verdict {
+        self.writes += 1;
+        let writing = Writing {
+            name,
+            key,
+            number: WriteNumber(self.writes),
+            kind,
+            padding: 0,
+            condition: None,
+            wants: Wants::Nothing,
+            wants_refused: false,
+        };
+        let on = self.draw_member();
+        self.ask_at_rest(Ask::Write(writing), on)
     }
 
     /// Has all go that has expired, and all changes that have had their time: there is no end to that by itself, as there is to what

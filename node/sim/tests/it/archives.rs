@@ -3,10 +3,10 @@
 //! `STATOR_CASES` multiplies how many seeds run, `STATOR_SEED` says which one to replay.
 
 use stator_sim::invariants::archive::Figures;
-use stator_sim::{Plan, replay};
+use stator_sim::{Plan, replay, run};
 
 use crate::number;
-use crate::seeds::{run_all, transactions_were_tried};
+use crate::seeds::{run_all, sum_of, transactions_were_tried};
 
 #[test]
 fn archives_of_a_node_find_nothing() {
@@ -16,6 +16,23 @@ fn archives_of_a_node_find_nothing() {
 #[test]
 fn archives_of_clusters_find_nothing() {
     campaign("clusters", 100, Plan::archived_cluster);
+}
+
+/// Ten weeks for each of `STATOR_CASES`, and a year at most: that takes a minute for each seed. A replay needs the same number.
+#[test]
+fn day_after_day_the_window_and_all_backups_restore_and_nothing_else_is_kept() {
+    let cases = number("STATOR_CASES").unwrap_or(1).max(1);
+    let (seeds, days) = (cases.min(4), (70 * cases).min(365));
+    if let Some(seed) = number("STATOR_SEED") {
+        let replayed = replay(&Plan::archived_for(seed, days));
+        return println!("{}", replayed.unwrap_or_else(|failure| panic!("{failure}")).1.join("\n"));
+    }
+    let one = |seed| run(&Plan::archived_for(seed, days)).map(|summary| summary.archive);
+    let Figures { instants, backups, .. } = sum_of(seeds, one, Figures::add);
+    println!(
+        "evidence: simulated days seeds={seeds} days={days} instants={instants} backups={backups} violations=0"
+    );
+    assert!(instants > seeds * days * 6 && backups > seeds * days / 35);
 }
 
 fn campaign(of: &str, seeds: u64, plan: fn(u64) -> Plan) {

@@ -16,7 +16,7 @@ use crate::stores::SECOND_STORE;
 use crate::violation::{Verdict, Violation, ensure};
 
 impl Watch {
-    fn open(&mut self, store: &str) -> Archive {
+    pub(super) fn open(&mut self, store: &str) -> Archive {
         self.stores.open(store, self.cluster, &mut self.random)
     }
 
@@ -83,7 +83,7 @@ impl Watch {
         KeyRange { start: one.min(other), end }
     }
 
-    fn walk(
+    pub(super) fn walk(
         &mut self,
         archive: &Archive,
         (table, range): (&ArchivedTable, KeyRange),
@@ -246,6 +246,6 @@ impl Watch {
     }
 }
 
-fn broken(error: Error) -> Violation {
+pub(super) fn broken(error: Error) -> Violation {
     Violation::new(NAME, format!("the archive cannot be read: {error:?}"))
 }
