@@ -6,6 +6,7 @@ use std::fs;
 use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
+use aws_sdk_dynamodb::error::ProvideErrorMetadata as _;
 use aws_sdk_dynamodb::primitives::Blob;
 use aws_sdk_dynamodb::types::{
     AttributeValue, BillingMode, ExportStatus, InputCompressionType, InputFormat, KeyType,
@@ -46,8 +47,13 @@ async fn fill(client: &Client, megabytes: u64) -> Digest {
         let (client, mut left) = (client.clone(), Some([(TABLE.to_owned(), puts)].into()));
         batches.spawn(async move {
             while left.is_some() {
-                let answer = client.batch_write_item().set_request_items(left).send().await;
-                left = answer.expect("it is written").unprocessed_items.filter(|it| !it.is_empty());
+                match client.batch_write_item().set_request_items(left.clone()).send().await {
+                    Ok(answer) => left = answer.unprocessed_items.filter(|it| !it.is_empty()),
+                    // On a busy machine, so small a buffer can hold writes up until their deadline.
+                    Err(error) => {
+                        assert_eq!(error.code(), Some("InternalServerError"), "{error:?}")
+                    }
+                }
             }
         });
         if batches.len() >= BATCHES_AT_ONCE {
