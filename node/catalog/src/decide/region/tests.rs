@@ -160,11 +160,12 @@ fn a_replica_serves_once_it_has_its_copy_and_goes_without_it() {
 #[test]
 fn a_change_that_came_from_another_region_does_not_travel_on() {
     let mut rig = Rig::global(Phase::Active);
+    let before = rig.members().changed;
     rig.update(Claim::Region, expiring("one")).unwrap();
-    assert_eq!(rig.members().changed.time_to_live, 0);
+    assert_eq!(rig.members().changed, before);
     rig.update(Claim::Client, expiring("other")).unwrap();
     let changed = rig.members().changed;
-    assert_eq!((changed.time_to_live >> 16, changed.indexes), (NOW.0, 0));
+    assert_eq!((changed.time_to_live >> 16, changed.indexes), (NOW.0, before.indexes));
 }
 
 #[test]
