@@ -49,9 +49,13 @@ async fn fill(client: &Client, megabytes: u64) -> Digest {
             while left.is_some() {
                 match client.batch_write_item().set_request_items(left.clone()).send().await {
                     Ok(answer) => left = answer.unprocessed_items.filter(|it| !it.is_empty()),
-                    // On a busy machine, so small a buffer can hold writes up until their deadline.
+                    // With so small a buffer the store falls behind, on a busy machine until a deadline.
                     Err(error) => {
-                        assert_eq!(error.code(), Some("InternalServerError"), "{error:?}")
+                        let is_behind = matches!(
+                            error.code(),
+                            Some("ThrottlingException" | "InternalServerError")
+                        );
+                        assert!(is_behind, "{error:?}");
                     }
                 }
             }
