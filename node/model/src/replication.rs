@@ -4,7 +4,7 @@
 //! Joining ──it has a copy from all──► Active ──it is removed──► Leaving ──all have its writes──► Gone
 //! ```
 //!
-//! No member rules. Each tells the others all [`Member`]s that it knows, and of two phases the later one counts.
+//! No member rules. Each sends the others all [`Member`]s that it knows, and of two phases the later one counts.
 
 use crate::{LastWrite, RegionId, Stamp, TableDescription, TableId, Timestamp};
 
@@ -118,7 +118,7 @@ pub struct Replication {
     pub horizon: Timestamp,
     /// Writes of this table count as made at this timestamp, at the earliest. No member had a later horizon when it joined.
     pub floor: Timestamp,
-    /// The others were told that they have all writes of this table up to this timestamp.
+    /// This table has reported that the others have all its writes up to this timestamp.
     pub shipped: Timestamp,
     /// Whether that was found with the members and copies of now.
     pub is_shipped_current: bool,

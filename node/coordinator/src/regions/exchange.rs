@@ -20,7 +20,7 @@ use crate::{Environment, LeaderAnswer, Question, ask_leader};
 
 const NO_LEADER: &str = "its catalog has no leader";
 
-/// What other members are told of a table: its description, but for what only this region needs.
+/// What other members get of a table: its description, but for what only this region needs.
 pub(super) fn record(here: &impl Environment, table: &TableDescription) -> Bytes {
     let partitions = here.view(|picture| picture.catalog.partitions_of(table.id).len());
     let mut table =
