@@ -12,6 +12,7 @@
 //!   publishes the sequence number of a batch that is still being inserted, so that an ungated
 //!   snapshot holds half of it.
 //! - Memory has one bound for all keyspaces; fjall's own setting for that does nothing.
+//! - A keyspace whose commits wait is compacted although nothing is flushed (`backlog`).
 //! - Tables reach the disk little by little, so that the log's syncs never wait for long (`spread`).
 //! - A tablet that comes in order is written once, straight to tables (`ingest`).
 //! - What background work may need of the disk is known before it is too late (`room`).
@@ -35,6 +36,7 @@ use crate::{
     Batch, Engine, Error, FileSpan, Ingestion, KEYSPACES, Pressure, ReadView, Result, Value, batch,
 };
 
+mod backlog;
 mod filter;
 mod format;
 mod fresh;
@@ -72,6 +74,7 @@ pub struct FjallEngine {
     note: Arc<sealed::Note>,
     cut: Option<(PathBuf, u64)>,
     poisoned: Arc<AtomicBool>,
+    backlog: backlog::Backlog,
     _spread: Option<spread::Spread>,
     db: Database,
 }
@@ -143,7 +146,7 @@ impl FjallEngine {
     /// Refuses to write after a failed write.
     fn check_poison(&self) -> Result<()> {
         if self.poisoned.load(Ordering::Acquire) {
-            Err(Error::Poisoned { source: None })
+            Err(self.backlog.take_failure().unwrap_or(Error::Poisoned { source: None }))
         } else {
             Ok(())
         }
@@ -256,13 +259,19 @@ impl Engine for FjallEngine {
     }
 
     fn pressure(&self, keyspace: u8) -> Pressure {
-        self.keyspace(keyspace).map_or_else(
-            |_| Pressure::default(),
-            |keyspace| Pressure {
-                sealed_memtables: keyspace.sealed_memtable_count(),
-                l0_runs: keyspace.tree.l0_run_count(),
-                memory_full: self.memory.is_full(&self.db),
-            },
-        )
+        // A poisoned store never catches up: a commit has to find that out.
+        let keyspace = self.keyspace(keyspace).ok();
+        let Some(keyspace) = keyspace.filter(|_| !self.poisoned.load(Ordering::Acquire)) else {
+            return Pressure::default();
+        };
+        let pressure = Pressure {
+            sealed_memtables: keyspace.sealed_memtable_count(),
+            l0_runs: keyspace.tree.l0_run_count(),
+            memory_full: self.memory.is_full(&self.db),
+        };
+        if pressure.should_skip() {
+            self.backlog.wake();
+        }
+        pressure
     }
 }

@@ -105,7 +105,8 @@ pub trait Engine: Send + Sync {
         Vec::new()
     }
 
-    /// How far background work on a keyspace is behind.
+    /// How far background work on a keyspace is behind. A caller that skips commits must ask again and again: that keeps the
+    /// work going.
     fn pressure(&self, keyspace: u8) -> Pressure;
 }
 

@@ -13,7 +13,7 @@ use fjall::{CompressionType, Database, Keyspace, KeyspaceCreateOptions, LsmError
 use super::filter::{DropFilters, Dropped};
 use super::format::{self, Format};
 use super::sealed::{self, Note};
-use super::{FjallEngine, fresh, gate, memory, reclaim, spread};
+use super::{FjallEngine, backlog, fresh, gate, memory, reclaim, spread};
 use crate::error::EngineFailure;
 use crate::journal::CheckedJournals;
 use crate::{Error, KEYSPACES, Result, journal};
@@ -122,9 +122,18 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
     }
     let folders = keyspaces.iter().map(|keyspace| keyspace.path().join("tables"));
     let spread = spread::Spread::start(folders);
+    let memory = memory::Bound(options.write_buffer);
+    let (search, poisoned) = (Arc::default(), Arc::new(AtomicBool::new(false)));
+    let backlog = backlog::Backlog::start(backlog::Work {
+        db: db.clone(),
+        keyspaces: Arc::clone(&keyspaces),
+        memory,
+        search: Arc::clone(&search),
+        poisoned: Arc::clone(&poisoned),
+    });
     let engine = FjallEngine {
         path: path.to_path_buf(),
-        memory: memory::Bound(options.write_buffer),
+        memory,
         workers: options.workers,
         journaling,
         needed: AtomicU64::new(0),
@@ -132,10 +141,11 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
         keyspaces,
         dropped,
         graveyard: reclaim::Graveyard::default(),
-        search: Arc::default(),
+        search,
         note,
         cut: journals.cut,
-        poisoned: Arc::new(AtomicBool::new(false)),
+        poisoned,
+        backlog: backlog.map_err(|error| Error::io("opening", path, error))?,
         _spread: spread,
         db,
     };

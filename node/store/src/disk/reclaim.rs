@@ -33,10 +33,11 @@ use std::ops::Bound;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use fjall::{AbstractTree, AnyTree, Keyspace, PersistMode, SeqNo};
+use fjall::{AbstractTree, Keyspace, PersistMode, SeqNo};
 use stator_model::TabletId;
 
 use super::FjallEngine;
+use super::backlog::is_compacting;
 use crate::batch::full_key;
 use crate::engine::{check_tablet, prefix_end};
 use crate::{Batch, ReadView as _, Result};
@@ -248,12 +249,8 @@ fn has_tables(keyspace: &Keyspace, prefix: u64) -> bool {
 /// compactions, and those that come meanwhile wait for the drop: fjall's workers with them, which
 /// then flush nothing either.
 fn wait_for_rest(keyspace: &Keyspace) {
-    let busy = || match &keyspace.tree {
-        AnyTree::Standard(tree) => tree.is_compacting(),
-        AnyTree::Blob(tree) => tree.index.is_compacting(),
-    };
     for _ in 0..LOOKS_FOR_REST {
-        if !busy() {
+        if !is_compacting(keyspace) {
             return;
         }
         pause();

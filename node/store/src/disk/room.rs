@@ -17,9 +17,8 @@ impl FjallEngine {
     pub(super) fn needed_beside_memtables(&self, journals: u64) -> u64 {
         let mut merges: Vec<u64> = self.keyspaces.iter().map(largest_merge).collect();
         merges.sort_unstable_by(|one, other| other.cmp(one));
-        // One worker only flushes.
-        let at_once = self.workers.get().saturating_sub(1).max(1);
-        let merges: u64 = merges.into_iter().take(at_once).sum();
+        // One worker only flushes, but `backlog` merges too.
+        let merges: u64 = merges.into_iter().take(self.workers.get()).sum();
         // The newest counts with its whole length, whatever is written of it.
         let sealed = journals.saturating_sub(JOURNAL_BYTES);
         merges + (self.journaling + JOURNAL_BYTES).saturating_sub(sealed)
