@@ -18,6 +18,11 @@ impl Write {
         let prefix = self.key.first_chunk::<8>().map_or(0, |prefix| u64::from_be_bytes(*prefix));
         TabletId { keyspace: self.keyspace, prefix }
     }
+
+    /// The key without the prefix of that.
+    pub(crate) fn key_in_tablet(&self) -> &[u8] {
+        self.key.get(8..).unwrap_or_default()
+    }
 }
 
 /// Puts and deletions that become visible together, in the order in which they were added: of two

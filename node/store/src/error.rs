@@ -131,6 +131,15 @@ pub enum Error {
         /// The tablet.
         tablet: TabletId,
     },
+    /// A value of an encrypted store does not open.
+    #[error(
+        "a value of {tablet} cannot be decrypted: a file of the folder keys is missing, or the value was changed; restore the \
+         file, or rebuild this node's replicas from the other nodes"
+    )]
+    Undecryptable {
+        /// Where it lies.
+        tablet: TabletId,
+    },
     /// The tablet names a keyspace that does not exist, or a prefix that is the store's own.
     #[error("{tablet} cannot exist")]
     NoSuchTablet {
@@ -152,6 +161,7 @@ impl Error {
             | Self::Io { .. }
             | Self::Open { .. }
             | Self::Engine(_)
+            | Self::Undecryptable { .. }
             | Self::IndexEntry
             | Self::Unsorted { .. }
             | Self::NoSuchTablet { .. } => false,

@@ -11,13 +11,14 @@
 //! lies in its own tablet, in the batch of the effects that it counts.
 //!
 //! Read in this order: [`engine`], [`keys`], [`item`], [`state`], then the two engines: [`disk`]
-//! (fjall) and [`memory`] (simulated, crashes on demand).
+//! (fjall) and [`memory`] (simulated, crashes on demand). [`encrypted`] wraps either.
 
 pub mod batch;
 pub mod change;
 pub mod collection;
 pub mod cursor;
 pub mod disk;
+pub mod encrypted;
 pub mod engine;
 pub mod error;
 pub mod intent;
