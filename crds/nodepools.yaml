@@ -44,6 +44,30 @@ spec:
           spec:
             description: The nodes of a cluster, and where they run.
             properties:
+              audit:
+                description: >-
+                  Which requests about items the audit log has, beside all about tables. A change
+                  restarts the nodes.
+                properties:
+                  reads:
+                    description: The tables whose reads are written down.
+                    items:
+                      maxLength: 255
+                      minLength: 1
+                      pattern: ^[-_.a-zA-Z0-9]*[*]?$
+                      type: string
+                    maxItems: 100
+                    type: array
+                  writes:
+                    description: The tables whose writes are.
+                    items:
+                      maxLength: 255
+                      minLength: 1
+                      pattern: ^[-_.a-zA-Z0-9]*[*]?$
+                      type: string
+                    maxItems: 100
+                    type: array
+                type: object
               autoScaling:
                 description: >-
                   How the number of nodes follows the load. In the mode Auto it takes the place
@@ -71,6 +95,175 @@ spec:
                     type: string
                 required:
                 - maxReplicas
+                type: object
+              clientService:
+                description: >-
+                  A way in from outside of Kubernetes, by the Service dynamodb-external. It needs
+                  clientTls.
+                properties:
+                  address:
+                    description: >-
+                      HOST:PORT that clients use. If absent, that of the load balancer. The operator
+                      puts the host into its certificate.
+                    maxLength: 260
+                    pattern: ^[-._:A-Za-z0-9\[\]]+:[0-9]{1,5}$
+                    type: string
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Its annotations, such as those for an internal load balancer.
+                    maxProperties: 64
+                    type: object
+                  loadBalancerSourceRanges:
+                    description: The networks that its load balancer lets in; all if absent.
+                    items:
+                      type: string
+                    maxItems: 100
+                    type: array
+                  nodePort:
+                    description: Its port on all hosts.
+                    format: int32
+                    maximum: 65535.0
+                    minimum: 1.0
+                    type: integer
+                  type:
+                    description: Its type. ClusterIP is for a Gateway.
+                    enum:
+                    - ClusterIP
+                    - NodePort
+                    - LoadBalancer
+                    type: string
+                required:
+                - type
+                type: object
+              clientTls:
+                description: >-
+                  TLS for clients. To add, change or remove it restarts the nodes, one after the
+                  other; a new certificate does not.
+                properties:
+                  allowPlain:
+                    description: >-
+                      If false, port 8000 is closed, and the Secrets of access keys have the endpoint
+                      with TLS. True if absent.
+                    type: boolean
+                  hosts:
+                    description: Further names and addresses for the certificate that the operator makes.
+                    items:
+                      maxLength: 253
+                      pattern: ^[-.:*A-Za-z0-9]+$
+                      type: string
+                    maxItems: 32
+                    type: array
+                  secretName:
+                    description: |-
+                      A Secret with tls.crt, tls.key and perhaps ca.crt, as cert-manager writes it. If absent, the operator makes an authority and a
+                      certificate, and renews that.
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                    type: string
+                type: object
+              defaultAccessKey:
+                description: >-
+                  If false, there is no Secret stator-access-key, whose key may do everything.
+                  True if absent.
+                type: boolean
+              encryption:
+                description: >-
+                  Encrypts the disks of the nodes. It cannot be added or removed; other keys
+                  restart the nodes.
+                properties:
+                  keys:
+                    description: |-
+                      The first is the cluster's key. A Table may name another in sseSpecification, as alias/NAME. Nodes do not start without the keys
+                      that wrap their data.
+                    items:
+                      description: One key, in exactly one of three places.
+                      properties:
+                        name:
+                          description: Its name. It cannot be changed while it wraps anything.
+                          maxLength: 40
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        plugin:
+                          description: A KMS plugin of Kubernetes, version 2, which runs beside each node.
+                          properties:
+                            args:
+                              description: Its arguments.
+                              items:
+                                type: string
+                              maxItems: 32
+                              type: array
+                            image:
+                              description: Its image.
+                              maxLength: 512
+                              minLength: 1
+                              type: string
+                            secretName:
+                              description: A Secret with its environment variables.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                              type: string
+                            socket:
+                              description: >-
+                                The socket on which it listens, in a folder of its own, such as
+                                /var/run/kms/socket.sock.
+                              maxLength: 100
+                              pattern: ^(/[-_.A-Za-z0-9]+){2,}$
+                              type: string
+                          required:
+                          - image
+                          - socket
+                          type: object
+                        secretName:
+                          description: "A Secret with its versions: entries named 1, 2 and so on, of 64 hexadecimal digits each."
+                          maxLength: 253
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                          type: string
+                        vault:
+                          description: A key of the transit engine of Vault or OpenBao.
+                          properties:
+                            address:
+                              description: Such as https://vault.example.com:8200.
+                              maxLength: 512
+                              pattern: ^https?://[^$ ]+$
+                              type: string
+                            key:
+                              description: The name of the key there.
+                              maxLength: 128
+                              pattern: ^[-_.A-Za-z0-9]+$
+                              type: string
+                            mount:
+                              description: Where the engine is mounted; transit if absent.
+                              maxLength: 128
+                              pattern: ^[-_./A-Za-z0-9]+$
+                              type: string
+                            privateAuthority:
+                              description: If true, the entry ca.crt of that Secret is the authority of the server.
+                              type: boolean
+                            secretName:
+                              description: >-
+                                A Secret whose entry `token` may encrypt and decrypt with it. The token may be
+                                replaced at any time.
+                              maxLength: 253
+                              minLength: 1
+                              pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                              type: string
+                          required:
+                          - address
+                          - key
+                          - secretName
+                          type: object
+                      required:
+                      - name
+                      type: object
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                required:
+                - keys
                 type: object
               holdFeatureLevel:
                 description: |-
@@ -1033,6 +1226,9 @@ spec:
               endpoint:
                 description: The URL for clients in this Kubernetes cluster.
                 type: string
+              externalEndpoint:
+                description: "With clientService: the URL for clients outside."
+                type: string
               featureLevel:
                 description: "The newest format that nodes may write: versions that know this feature level can read it."
                 format: int32
@@ -1082,6 +1278,9 @@ spec:
                 description: The size of the smallest disk of a node.
                 maxLength: 64
                 type: string
+              tlsEndpoint:
+                description: "With clientTls: the URL with TLS for clients in this Kubernetes cluster."
+                type: string
             type: object
         required:
         - spec
@@ -1124,6 +1323,18 @@ spec:
         - fieldPath: .spec.template.metadata.annotations
           message: "annotations stator.dev/... are the operator's: leave them out"
           rule: "!has(self.spec.template) || !has(self.spec.template.metadata) || !has(self.spec.template.metadata.annotations) || self.spec.template.metadata.annotations.all(k, !k.startsWith('stator.dev/'))"
+        - fieldPath: .spec.clientService
+          message: clientService needs clientTls, and an address unless it has a load balancer
+          rule: "!has(self.spec.clientService) || has(self.spec.clientTls) && (self.spec.clientService.type == 'LoadBalancer' || has(self.spec.clientService.address))"
+        - fieldPath: .spec.clientTls
+          message: "hosts are for the certificate that the operator makes: put them into that of secretName"
+          rule: "!has(self.spec.clientTls) || !has(self.spec.clientTls.secretName) || !has(self.spec.clientTls.hosts)"
+        - fieldPath: .spec.encryption
+          message: "encryption cannot be added or removed: restore the tables into a new database"
+          rule: has(self.spec.encryption) == has(oldSelf.spec.encryption)
+        - fieldPath: .spec.encryption.keys
+          message: each key has a name of its own, and exactly one of secretName, vault and plugin
+          rule: "!has(self.spec.encryption) || self.spec.encryption.keys.all(k, [has(k.secretName), has(k.vault), has(k.plugin)].exists_one(it, it) && self.spec.encryption.keys.exists_one(o, o.name == k.name))"
         - fieldPath: .spec.region
           message: regionService needs region
           rule: "!has(self.spec.regionService) || has(self.spec.region)"

@@ -533,6 +533,13 @@ spec:
                 - readCapacityUnits
                 - writeCapacityUnits
                 type: object
+              resourcePolicy:
+                description: >-
+                  The resource policy of the table and its indexes, as a text in JSON; none if
+                  absent.
+                maxLength: 40960
+                minLength: 1
+                type: string
               restoreFrom:
                 description: |-
                   From where the table gets its first items: one of three sources, with the same key. It has no effect if the table exists. Cannot be
@@ -604,8 +611,8 @@ spec:
                 type: object
               sseSpecification:
                 description: |-
-                  The key under which the table is to be encrypted. Only `stator-node dev` takes it, and shows it: nothing is encrypted
-                  yet. A cluster refuses it.
+                  Which key of the nodes wraps the keys of the table; their first if absent. Nodes that do not encrypt refuse it, and
+                  `stator-node dev` only shows it.
                 properties:
                   enabled:
                     description: Whether it is encrypted under a key of KMS; else under one of the service.

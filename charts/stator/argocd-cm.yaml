@@ -23,3 +23,4 @@ data:
   resource.customizations.health.stator.dev_BackupSchedule: *health
   resource.customizations.health.stator.dev_RemoteCluster: *health
   resource.customizations.health.stator.dev_GlobalTable: *health
+  resource.customizations.health.stator.dev_AccessKey: *health

@@ -4,6 +4,7 @@ botocore checks the CRC32 of every answer itself and retries on a mismatch; retr
 a wrong checksum is a failure. The endpoint comes in AWS_ENDPOINT_URL, as in any program.
 """
 
+import json
 import sys
 import time
 from decimal import Decimal
@@ -711,6 +712,26 @@ def statements(client):
     check("transaction of statements", answer["Responses"], [])
 
 
+def resource_policy(client):
+    """Attaches a policy, which counts at once, and removes it."""
+    arn = client.describe_table(TableName="Music")["Table"]["TableArn"]
+    statement = {"Effect": "Deny", "Principal": "*", "Action": "dynamodb:Scan", "Resource": arn}
+    policy = {"Version": "2012-10-17", "Statement": [statement]}
+    revision = client.put_resource_policy(ResourceArn=arn, Policy=json.dumps(policy))["RevisionId"]
+    found = client.get_resource_policy(ResourceArn=arn)
+    check("policy", (json.loads(found["Policy"]), found["RevisionId"]), (policy, revision))
+    refused(
+        "what it denies",
+        "AccessDeniedException",
+        "User: arn:aws:iam::000000000000:user/dev is not authorized to perform: dynamodb:Scan on "
+        f"resource: {arn} with an explicit deny in a resource-based policy",
+        client.scan,
+        TableName="Music",
+    )
+    deleted = client.delete_resource_policy(ResourceArn=arn, ExpectedRevisionId=revision)
+    check("deleted policy", deleted["RevisionId"], revision)
+
+
 def deletion(client):
     """Deletes the table and waits as programs do."""
     deleted = client.delete_table(TableName="Music")["TableDescription"]
@@ -740,6 +761,7 @@ def main():
     streams(client, changes)
     backups(client)
     export_and_import(client)
+    resource_policy(client)
     deletion(client)
     shapes.all_were_seen()
     print(f"boto3 {boto3.__version__}: {CHECKS} checks passed")

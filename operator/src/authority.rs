@@ -103,6 +103,16 @@ impl Authority {
         self.leaf(name, &[host, "localhost"], today, NODE_DAYS)
     }
 
+    /// The certificate that nodes show to clients under these names and addresses. It lasts as long as that of a node.
+    ///
+    /// # Errors
+    /// If a host is none.
+    pub fn for_clients(&self, hosts: Vec<String>, today: Date) -> Result<Leaf, Error> {
+        let mut params = CertificateParams::new(hosts)?;
+        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+        self.sign(params, "dynamodb", today, NODE_DAYS)
+    }
+
     /// The TLS settings of the operator: it gets a new certificate, and trusts these authorities.
     ///
     /// # Errors
@@ -122,15 +132,25 @@ impl Authority {
     }
 
     fn leaf(&self, name: &str, hosts: &[&str], today: Date, days: i32) -> Result<Leaf, Error> {
-        let key = KeyPair::generate()?;
         let hosts: Vec<String> = hosts.iter().map(|&host| host.to_owned()).collect();
         let mut params = CertificateParams::new(hosts)?;
         let uri = format!("stator://{}/{name}", self.cluster);
         params.subject_alt_names.push(SanType::URI(uri.try_into()?));
-        params.distinguished_name.push(DnType::CommonName, name);
-        params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
+        self.sign(params, name, today, days)
+    }
+
+    fn sign(
+        &self,
+        mut params: CertificateParams,
+        name: &str,
+        today: Date,
+        days: i32,
+    ) -> Result<Leaf, Error> {
+        let key = KeyPair::generate()?;
+        params.distinguished_name.push(DnType::CommonName, name);
+        params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.use_authority_key_identifier_extension = true;
         limit(&mut params, today, days.days());
         let issuer = Issuer::new(authority(&self.cluster), &self.key);

@@ -14,7 +14,7 @@ use tokio::sync::watch;
 
 use crate::clusters::Feature;
 use crate::context::{Context, Shared};
-use crate::databases::{Databases, api, watched};
+use crate::databases::{Databases, api, until_known, watched};
 use crate::error::Error;
 use crate::kinds::{Backup, BackupSchedule, NodePool, ObjectStore, Table};
 use crate::process::until;
@@ -29,7 +29,7 @@ pub(crate) use backup::{FINAL, generated_name};
 
 /// Objects of a kind that are reconciled at the same time.
 const AT_ONCE: u16 = 8;
-/// How often to check whether the API server knows the kinds.
+/// How soon an object that waits for something is looked at again.
 const INTERVAL: Duration = Duration::from_secs(10);
 
 /// What the controllers work with.
@@ -49,13 +49,8 @@ pub(crate) async fn run(
 ) {
     let stop = || until(stopped.clone());
     let begin = async {
-        let mut is_logged = false;
-        while let Err(error) = look_for_kinds(context, scope).await {
-            if !std::mem::replace(&mut is_logged, true) {
-                tracing::warn!(%error, "no backups without the kinds ObjectStore, Backup and BackupSchedule: install their definitions");
-            }
-            tokio::time::sleep(INTERVAL).await;
-        }
+        until_known("ObjectStore, Backup and BackupSchedule", || look_for_kinds(context, scope))
+            .await;
         // This fails only if a controller ends, and then the process ends, too.
         let _ = tokio::join!(pools.wait_until_ready(), tables.wait_until_ready());
     };

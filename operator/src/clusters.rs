@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use stator_admin::api::POLICIES_LEVEL;
 use stator_admin::api::{ARCHIVE_LEVEL, REGIONS_LEVEL, Table};
 use stator_admin_client::{Client, Error, Tls};
 use tokio::time::Instant;
@@ -35,6 +36,8 @@ pub(crate) struct Feature {
 
 impl Feature {
     pub(crate) const BACKUPS: Self = Self { name: "backups", level: ARCHIVE_LEVEL };
+    pub(crate) const POLICIES: Self =
+        Self { name: "access keys, clientTls and audit", level: POLICIES_LEVEL };
     pub(crate) const REGIONS: Self = Self { name: "global tables", level: REGIONS_LEVEL };
 
     /// What objects wait for, if nodes at the level `now` lack it.

@@ -1,7 +1,8 @@
-//! What the controllers of backups and of regions have in common: their objects need the database of their namespace, at a feature level.
+//! What the controllers of backups, regions and access keys have in common: their objects need the database of their namespace, at a feature level.
 
 use std::fmt::Debug;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::Stream;
 use k8s_openapi::NamespaceResourceScope;
@@ -59,6 +60,20 @@ where
     let events = watcher(api::<K>(context, scope), watcher::Config::default());
     let objects = reflector::reflector(writer, events).default_backoff().applied_objects();
     (store, objects.predicate_filter(relevant, Default::default()))
+}
+
+/// Waits until `look` finds that the API server knows some kinds: the chart may be installed without their definitions.
+pub(crate) async fn until_known<F: Future<Output = Result<(), Error>>>(
+    kinds: &str,
+    look: impl Fn() -> F,
+) {
+    let mut is_logged = false;
+    while let Err(error) = look().await {
+        if !std::mem::replace(&mut is_logged, true) {
+            tracing::warn!(%error, kinds, "these kinds do nothing: install their definitions");
+        }
+        tokio::time::sleep(Duration::from_secs(10)).await;
+    }
 }
 
 impl Databases {

@@ -1,10 +1,11 @@
-//! The kinds of objects that users write: `Table`, `NodePool`, `ObjectStore`, `Backup`, `BackupSchedule`, `RemoteCluster` and
-//! `GlobalTable`, of the group stator.dev.
+//! The kinds of objects that users write: `Table`, `NodePool`, `ObjectStore`, `Backup`, `BackupSchedule`, `RemoteCluster`,
+//! `GlobalTable` and `AccessKey`, of the group stator.dev.
 //!
 //! Here are their types, their schemas, and the rules that the API server checks. Every field has an effect. Defaults of a `spec` are
 //! applied by the code that reads it, never by the schema: an object stays as it was written, and tools that compare it with Git find no
 //! difference. The exception is `replicas`: an HPA cannot read the scale of an object without it.
 
+mod access_key;
 mod backup;
 mod backup_schedule;
 mod condition;
@@ -17,8 +18,12 @@ mod recovery;
 mod reference;
 mod remote_cluster;
 mod scaling;
+mod security;
 mod table;
 
+pub use access_key::{
+    AccessKey, AccessKeySpec, AccessKeyStatus, KeyPolicy, Rotation, ServiceAccountName,
+};
 pub use backup::{
     Backup, BackupDeletionPolicy, BackupObjectStatus, BackupPhase, BackupSettings, BackupSpec,
 };
@@ -45,6 +50,9 @@ pub use remote_cluster::{
     Contact, RegionService, RemoteCluster, RemoteClusterSpec, RemoteClusterStatus, ServiceType,
 };
 pub use scaling::{AutoGrow, NodeScaling, SCALING_ACTIVE, ScaledPool, ScaledTable, Throughput};
+pub use security::{
+    Audit, ClientService, ClientTls, Encryption, EncryptionKey, KeyPlugin, VaultKey,
+};
 pub use table::{
     DeletionPolicy, IndexStatus, Partitions, Table, TableObjectSpec, TableObjectStatus,
 };

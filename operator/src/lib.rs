@@ -17,6 +17,7 @@
 //! The operator keeps no state of its own but recent metrics: it may be stopped at any moment, and the next one continues from what it finds. Nodes serve without
 //! it. It never writes to `spec`, never deletes a disk that may hold data, and never stops a node unless the cluster can do without it.
 
+mod access_keys;
 pub mod authority;
 mod backups;
 pub mod cli;

@@ -19,6 +19,7 @@ use self::plan::{Plan, PoolAction};
 use crate::context::{Context, MANAGER, Shared, is_paused, requeue_for};
 use crate::error::Error;
 use crate::kinds::{NodePool, NodePoolStatus, Phase, Reason, Verdict};
+use crate::objects;
 use crate::objects::Frame;
 use crate::{layout, obstacles};
 
@@ -28,6 +29,7 @@ mod annotations;
 mod apply;
 mod authorities;
 mod claims;
+mod client_tls;
 mod collect;
 mod lost;
 mod notes;
@@ -40,6 +42,7 @@ mod secrets;
 mod status;
 mod triggers;
 
+pub(crate) use access::{Key, REVOKE};
 pub(crate) use claims::is_namespace_deleted;
 
 pub(crate) use self::observed::Disk;
@@ -174,9 +177,12 @@ async fn advance(
     let Plan { sizes, actions, mut verdict } = plan::next(pool, &sets, &identity, &observed);
     let level = observed.cluster.as_ref().map(|it| it.status.feature_level);
     let has_region_port = region_port::is_open(&pool.spec, status, identity.is_formed, level);
+    let (pool, missing) = &client_tls::possible(pool, level, status, context).await?;
     let frame =
         Frame { namespace, pool, identity: &identity, platform: context.platform, has_region_port };
     let awaited = region_port::publish(frame, &authorities, level, status, context).await?;
+    let awaited =
+        missing.clone().or(client_tls::publish(frame, status, context).await?).or(awaited);
     let is_changed =
         apply::apply(frame, &sets, &sizes, &observed, &authorities, &notes, context).await?;
     if is_changed && verdict.phase == Phase::Ready {
@@ -197,7 +203,7 @@ async fn advance(
     let key = access::key(pool, namespace, context).await?;
     let answers = observed.cluster.is_some();
     if answers {
-        access::allow(&key, pool, namespace, &client, &mut notes, context).await?;
+        access::allow(key.as_ref(), pool, namespace, &client, &mut notes, context).await?;
     }
     if answers && verdict.phase == Phase::Ready {
         let names = orphans::release(pool, namespace, &client, context).await?;
@@ -214,6 +220,11 @@ async fn advance(
         cluster.status = client.status().await?;
     }
     context.clusters.set(namespace, answers.then_some(client));
-    status::describe(status, &identity, &observed, namespace);
+    status::describe(
+        status,
+        &identity,
+        &observed,
+        objects::endpoint(namespace, pool.allows_plain()),
+    );
     Ok(verdict)
 }

@@ -18,15 +18,21 @@ use crate::kinds::{GROUP, NodePool};
 use crate::layout::Set;
 use crate::quantity::compare;
 
+mod clients;
 mod cluster;
+mod encryption;
 mod nodes;
 mod regions;
 mod sent;
 mod store;
 
+pub(crate) use clients::{
+    ACCESS_KEY, ACCESS_KEY_ID, CLIENT_AUTHORITY, CLIENT_CERTIFICATE, CREATED, EXTERNAL, HOSTS,
+    SECRET_ACCESS_KEY, Settings, TLS_PORT, access_key, client_authority, client_certificate,
+    client_hosts, endpoint, external_service, role, tls_endpoint, trusted_by_clients,
+};
 pub(crate) use cluster::{
-    ACCESS_KEY, ACCESS_KEY_ID, ADMIN_PORT, AUTHORITY, EGRESS, NODES, SECRET_ACCESS_KEY, access_key,
-    authority, budget, egress, endpoint, identity, network,
+    ADMIN_PORT, AUTHORITY, EGRESS, NODES, authority, budget, egress, identity, network,
 };
 pub(crate) use nodes::{RENEW, certificates, config, stateful_set};
 pub(crate) use regions::{REGION_PORT, REGIONS, region_service, remote_egress};
@@ -142,6 +148,19 @@ fn merge(object: &mut Value, fields: Value) {
             }
         }
         (place, value) => *place = value,
+    }
+}
+
+/// A value without the fields that are absent.
+fn without_nulls(value: Value) -> Value {
+    match value {
+        Value::Object(fields) => fields
+            .into_iter()
+            .filter(|(_, it)| !it.is_null())
+            .map(|(name, it)| (name, without_nulls(it)))
+            .collect(),
+        Value::Array(all) => all.into_iter().map(without_nulls).collect(),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => value,
     }
 }
 

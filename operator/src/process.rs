@@ -30,6 +30,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, watch};
 use tracing_subscriber::EnvFilter;
 
+use crate::access_keys;
 use crate::cli::{Cli, LogFormat};
 use crate::context::{Context, Shared};
 use crate::error::Chain;
@@ -209,6 +210,7 @@ async fn run_controllers(
     };
     let backing_up = backups::run(context, scope, (pools.clone(), tables.clone()), stopped);
     let linking = regions::run(context, scope, (pools.clone(), tables.clone()), stopped);
+    let granting = access_keys::run(context, scope, pools.clone(), stopped);
     let showing = async {
         if cli.mirror_tables {
             tokio::select! {
@@ -217,7 +219,7 @@ async fn run_controllers(
             }
         }
     };
-    tokio::join!(providing, declaring, scaling, backing_up, linking, showing);
+    tokio::join!(providing, declaring, scaling, backing_up, linking, granting, showing);
 }
 
 /// Ends when the process is to stop.
@@ -290,6 +292,11 @@ fn pool_defaults(path: Option<&Path>) -> Result<NodePoolSpec, StartError> {
             throughput: None,
             region: None,
             region_service: None,
+            client_tls: None,
+            client_service: None,
+            encryption: None,
+            audit: None,
+            default_access_key: None,
             image: None,
             resources: Some(ResourceRequirements {
                 requests: Some(BTreeMap::from([

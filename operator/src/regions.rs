@@ -4,7 +4,6 @@
 //! API server of another region, and begin once this one knows their kinds.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use kube::api::ListParams;
 use kube::runtime::reflector::Store;
@@ -12,7 +11,7 @@ use tokio::sync::watch;
 
 use crate::clusters::Feature;
 use crate::context::{Context, Shared};
-use crate::databases::{Databases, api, watched};
+use crate::databases::{Databases, api, until_known, watched};
 use crate::error::Error;
 use crate::kinds::{GlobalTable, NodePool, RemoteCluster, Table};
 use crate::process::until;
@@ -22,8 +21,6 @@ mod remote_cluster;
 
 /// Objects of a kind that are reconciled at the same time.
 const AT_ONCE: u16 = 8;
-/// How often to check whether the API server knows the kinds.
-const INTERVAL: Duration = Duration::from_secs(10);
 
 /// What the controllers work with.
 struct Reconciler {
@@ -43,13 +40,7 @@ pub(crate) async fn run(
 ) {
     let stop = || until(stopped.clone());
     let begin = async {
-        let mut is_logged = false;
-        while let Err(error) = look_for_kinds(context, scope).await {
-            if !std::mem::replace(&mut is_logged, true) {
-                tracing::warn!(%error, "no global tables without the kinds RemoteCluster and GlobalTable: install their definitions");
-            }
-            tokio::time::sleep(INTERVAL).await;
-        }
+        until_known("RemoteCluster and GlobalTable", || look_for_kinds(context, scope)).await;
         // This fails only if a controller ends, and then the process ends, too.
         let _ = tokio::join!(pools.wait_until_ready(), tables.wait_until_ready());
     };

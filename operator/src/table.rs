@@ -227,6 +227,10 @@ impl Reconciler {
             Decision::Report(verdict) => Ok(verdict),
             Decision::Describe(there) => {
                 status::describe(there, table, status);
+                let pool = pool_of(&self.pools, &table.namespace().unwrap_or_default());
+                status.endpoint = pool
+                    .and_then(|pool| pool.status.as_ref()?.endpoint.clone())
+                    .or(status.endpoint.take());
                 if self.context.has_backup_kinds() {
                     recovery::describe(there, status, table.metadata.generation, Timestamp::now());
                 }
@@ -304,6 +308,13 @@ impl Reconciler {
     fn has_pool(&self, namespace: &str) -> bool {
         has_pool(&self.pools, namespace)
     }
+}
+
+/// The pool whose nodes serve a namespace.
+pub(crate) fn pool_of(pools: &Store<NodePool>, namespace: &str) -> Option<Arc<NodePool>> {
+    let serves =
+        |pool: &NodePool| pool.status.as_ref().is_some_and(|status| status.endpoint.is_some());
+    pools.find(|pool| pool.namespace().as_deref() == Some(namespace) && serves(pool))
 }
 
 /// Whether a namespace has a pool that is not being deleted.

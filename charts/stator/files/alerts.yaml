@@ -134,6 +134,16 @@ groups:
         Writes reach that region only when its clocks have reached their time. Correct the clocks of the hosts in both regions:
         kubectl get globaltables --namespace {{ $labels.namespace }} --output wide
       runbook_url: https://github.com/stator-db/stator/blob/main/docs/global-tables-on-kubernetes.md#what-conditions-mean
+  - alert: StatorEncryptionKeyDown
+    expr: min by (namespace, key) (stator_encryption_key_up) == 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: Nodes in {{ $labels.namespace }} cannot use the key {{ $labels.key }}
+      description: >-
+        They serve on, but a node that restarts cannot open its disk. Their logs say why:
+        kubectl logs --namespace {{ $labels.namespace }} --selector app.kubernetes.io/component=node
+      runbook_url: https://github.com/stator-db/stator/blob/main/docs/encryption.md#at-rest
   - alert: StatorOperatorAbsent
     expr: absent(stator_operator_works == 1)
     for: 10m

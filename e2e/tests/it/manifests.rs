@@ -484,8 +484,8 @@ async fn a_file_that_breaks_later_leaves_what_was_read_last() {
     until_active(&client, "two").await;
     place.save("one.yaml", provisioned("one", 2, 2));
     until_units(&client, "one", (2, 2)).await;
-    place.save("two.yaml", on_demand("two") + "  resourcePolicy: \"{}\"\n");
-    place.logged(0, &["ERROR", "two.yaml:8: spec.resourcePolicy: unknown field"]).await;
+    place.save("two.yaml", on_demand("two") + "  kinesisStreamSpecification: {}\n");
+    place.logged(0, &["ERROR", "two.yaml:8: spec.kinesisStreamSpecification: unknown field"]).await;
     // Half of the files is not in force either.
     let after = place.log_length();
     place.save("one.yaml", provisioned("one", 3, 3) + "  tableName: [\n");

@@ -303,7 +303,7 @@ async fn items_are_counted_within_seconds_and_after_a_kill() {
 
 /// Users who encrypt rely on it: a cluster, which holds what matters, must not take it and do nothing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_refuses_to_encrypt_by_name() {
+async fn a_cluster_without_keys_refuses_to_encrypt() {
     let mut cluster = Cluster::start(1).await;
     let client = cluster.retrying_client();
     make_table(&client, "Orders", PK, None).await;
@@ -312,7 +312,7 @@ async fn a_cluster_refuses_to_encrypt_by_name() {
     assert_refused(
         update.send().await,
         "ValidationException",
-        "SSESpecification is not supported by this server yet (UpdateTable)",
+        "KMS validation error: SSESpecification: the nodes of this cluster do not encrypt: they need keys in `encryption`",
     );
     cluster.assert_sound();
 }

@@ -55,7 +55,9 @@ mod scaling;
 mod table;
 mod throughput;
 
-pub use access_key::{AccessKey, AccessKeys, NewAccessKey, SecretKey};
+pub use access_key::{
+    AccessKey, AccessKeys, Grant, NewAccessKey, POLICIES_LEVEL, SecretKey, Trust,
+};
 pub use backup::{
     ARCHIVE_LEVEL, Backup, BackupStatus, Backups, Behind, NewBackup, Period, Recovery,
     RestoreSource, RestoredState, Restoring,

@@ -67,6 +67,7 @@ impl TableSpec {
             }),
             continuous_backups: None,
             partitioning: None,
+            resource_policy: None,
         };
         spec.set(&table.settings);
         spec

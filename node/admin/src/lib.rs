@@ -38,6 +38,6 @@ pub use metadata::Metadata;
 pub use spec::{
     AttributeDefinition, AttributeType, AutoScaling, BillingMode, ContinuousBackups, KeyRole,
     KeySchemaElement, OnDemandThroughput, Partitioning, ProvisionedThroughput, ScaledUnits,
-    ScalingMode, TableClass, TableSpec, Tag, seconds,
+    ScalingMode, TableClass, TableSpec, Tag, seconds, seconds_or_days,
 };
 pub use validate::{DeclaredTable, MOST_MIN_PARTITIONS, Violation};

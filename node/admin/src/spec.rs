@@ -11,8 +11,10 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use stator_model::{
-    Encryption, EncryptionDraft, EncryptionFault, RecoveryDays, SseType, TableSettings, limits,
+    Attachment, Encryption, EncryptionDraft, EncryptionFault, RecoveryDays, ResourcePolicies,
+    SseType, TableSettings, limits,
 };
+use stator_policy::{Kind, Policy};
 
 use crate::validate::Violations;
 
@@ -21,7 +23,7 @@ mod scaling;
 
 pub use indexes::{AttributeDefinition, AttributeType, KeyRole, KeySchemaElement};
 pub(crate) use indexes::{GlobalSecondaryIndex, LocalSecondaryIndex, Projection, ProjectionType};
-pub use scaling::{AutoScaling, ScaledUnits, ScalingMode, seconds};
+pub use scaling::{AutoScaling, ScaledUnits, ScalingMode, seconds, seconds_or_days};
 
 /// What a table is to be.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,8 +67,8 @@ pub struct TableSpec {
     /// STANDARD if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub table_class: Option<TableClass>,
-    /// The key under which the table is to be encrypted. Only `stator-node dev` takes it, and shows it: nothing is encrypted
-    /// yet. A cluster refuses it.
+    /// Which key of the nodes wraps the keys of the table; their first if absent. Nodes that do not encrypt refuse it, and
+    /// `stator-node dev` only shows it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sse_specification: Option<SseSpecification>,
     /// The most that an on-demand table may be asked for, with PAY_PER_REQUEST and only then.
@@ -89,6 +91,10 @@ pub struct TableSpec {
     /// How the table is cut into partitions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub partitioning: Option<Partitioning>,
+    /// The resource policy of the table and its indexes, as a text in JSON; none if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "schema", schemars(length(min = 1, max = 40960)))]
+    pub resource_policy: Option<String>,
 }
 
 impl TableSpec {
@@ -108,6 +114,12 @@ impl TableSpec {
             }
         }
         let encryption = specification.draft().check();
+        let policy = self.resource_policy.as_ref().and_then(|text| {
+            let policy = Policy::parse(text, Kind::Resource);
+            policy
+                .map_err(|problem| violations.add("spec.resourcePolicy", problem.to_string()))
+                .ok()
+        });
         TableSettings {
             class: match self.table_class.unwrap_or_default() {
                 TableClass::Standard => stator_model::TableClass::Standard,
@@ -121,6 +133,7 @@ impl TableSpec {
             }),
             max_partition_bytes: self.partitioning.as_ref().and_then(|it| it.max_bytes(violations)),
             auto_scaling: self.targets(violations),
+            policies: ResourcePolicies::declared(policy),
             recovery: self.continuous_backups.and_then(|it| it.days(violations)),
             ..TableSettings::default()
         }
@@ -139,6 +152,8 @@ impl TableSpec {
             point_in_time_recovery_enabled: true,
             recovery_period_in_days: (days != RecoveryDays::MOST).then(|| days.get().into()),
         });
+        self.resource_policy =
+            settings.policies.document(Attachment::Table).map(|it| it.text().to_owned());
         self.sse_specification = match &settings.encryption {
             Encryption::Default => None,
             Encryption::Kms { key } => Some(SseSpecification {

@@ -4,6 +4,9 @@ use std::borrow::Borrow;
 use std::fmt;
 use std::sync::Arc;
 
+use stator_model::{Tags, UnixMillis};
+use stator_policy::Policy;
+
 /// Access keys of a cluster, at most: all of them are in every node's memory.
 pub(crate) const ACCESS_KEYS: usize = 1_000;
 /// Characters of an id.
@@ -18,6 +21,48 @@ pub struct AccessKey {
     pub id: AccessKeyId,
     /// What only its holder and the nodes know.
     pub secret: Secret,
+    /// Who holds it, and what for.
+    pub grant: Grant,
+}
+
+/// What an access key stands for. The default is a user that is named like the key, and may do everything for ever.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Grant {
+    /// The name of the user or the role. Keys that follow each other have the same.
+    pub name: Option<String>,
+    /// What it may do; `None`: everything.
+    pub policy: Option<Policy>,
+    /// What policies know as `aws:PrincipalTag`.
+    pub tags: Tags,
+    /// From when on it is not accepted.
+    pub expires: Option<UnixMillis>,
+    /// If there is one, this is a role: nothing is signed with its secret, which seals the tokens of its sessions.
+    pub trust: Option<Trust>,
+}
+
+/// The tokens of an OpenID Connect provider for which a role gives temporary credentials.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Trust {
+    /// Their `iss`.
+    pub issuer: String,
+    /// One of their `aud`.
+    pub audience: String,
+    /// Their `sub` is one of these.
+    pub subjects: Vec<String>,
+    /// The public keys of the provider, as a JSON Web Key Set.
+    pub keys: String,
+}
+
+impl AccessKey {
+    /// A key that may do everything.
+    pub fn new(id: AccessKeyId, secret: Secret) -> Self {
+        Self { id, secret, grant: Grant::default() }
+    }
+
+    /// The name of its user or role.
+    pub fn name(&self) -> &str {
+        self.grant.name.as_deref().unwrap_or(self.id.as_str())
+    }
 }
 
 /// The id of an access key: what clients call `AWS_ACCESS_KEY_ID`.
@@ -102,7 +147,7 @@ impl fmt::Debug for Secret {
 /// What the catalog is asked to do with access keys. What is so already succeeds, and changes nothing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AccessKeyCommand {
-    /// Accept a key from now on. If there is one of its id, it has this secret from now on.
+    /// Accept a key from now on. If there is one of its id, this takes its place.
     Put(Arc<AccessKey>),
     /// Accept the key of this id no more.
     Delete(AccessKeyId),
@@ -132,7 +177,7 @@ mod tests {
     fn a_secret_is_not_shown() {
         let secret = Secret::new("sixteen-letters!").unwrap();
         let id = AccessKeyId::new("shop-application").unwrap();
-        let shown = format!("{:?}", AccessKeyCommand::Put(Arc::new(AccessKey { id, secret })));
+        let shown = format!("{:?}", AccessKeyCommand::Put(Arc::new(AccessKey::new(id, secret))));
         assert!(shown.contains("shop-application") && !shown.contains("sixteen"), "{shown}");
     }
 }

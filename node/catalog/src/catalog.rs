@@ -51,6 +51,8 @@ pub struct Catalog {
     remote_clusters: SharedMap<String, Arc<RemoteCluster>>,
     /// The tables that have, or had, members in other regions.
     replicated: SharedMap<TableId, Arc<TableDescription>>,
+    /// How many tables have a resource policy, or a stream with one.
+    with_policies: usize,
 }
 
 impl Catalog {
@@ -223,6 +225,11 @@ impl Catalog {
     /// All access keys, in order of their ids.
     pub fn access_keys(&self) -> impl Iterator<Item = &Arc<AccessKey>> {
         self.access_keys.values()
+    }
+
+    /// Whether any table or stream has a resource policy.
+    pub const fn has_resource_policies(&self) -> bool {
+        self.with_policies > 0
     }
 
     /// The id of the cluster, once it is formed.
@@ -415,6 +422,7 @@ impl Catalog {
     fn put_table(&mut self, table: &Arc<TableDescription>) {
         self.remove_table(table.id);
         self.tables.insert_mut(table.id, Arc::clone(table));
+        self.with_policies += usize::from(!table.settings.policies.0.is_empty());
         if table.replication.is_some() {
             self.replicated.insert_mut(table.id, Arc::clone(table));
         }
@@ -425,6 +433,7 @@ impl Catalog {
 
     fn remove_table(&mut self, id: TableId) {
         if let Some(table) = self.tables.get(&id) {
+            self.with_policies -= usize::from(!table.settings.policies.0.is_empty());
             self.names.remove_mut(table.name.as_str());
             self.tables.remove_mut(&id);
             self.replicated.remove_mut(&id);

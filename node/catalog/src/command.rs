@@ -3,6 +3,7 @@
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
+use stator_model::resource_policy::OtherRevision;
 use stator_model::transfer::Job;
 use stator_model::{
     Backup, DescriptionVersion, HashSecret, KeyAttribute, KeyType, Loading, PartitionId,
@@ -307,6 +308,9 @@ pub enum Refusal {
         /// Where it is in its life.
         status: TableStatus,
     },
+    /// A resource policy is not of the revision that was expected.
+    #[error(transparent)]
+    Policy(#[from] OtherRevision),
     /// There is no table of this name.
     #[error("there is no table {name:?}")]
     TableNotFound {

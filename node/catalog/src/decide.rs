@@ -34,9 +34,9 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 
 use stator_model::{
-    DescriptionVersion, Epoch, GlobalIndex, IndexUpdate, KeyRange, NodeId, PartitionId, ReplicaId,
-    TableDescription, TableId, TableOwner, TableSettings, TableStatus, TableUpdate, TagUpdate,
-    ThroughputMode, UnixMillis, limits, planted,
+    Attachment, DescriptionVersion, Epoch, GlobalIndex, IndexUpdate, KeyRange, NodeId, PartitionId,
+    PolicyUpdate, ReplicaId, TableDescription, TableId, TableOwner, TableSettings, TableStatus,
+    TableUpdate, TagUpdate, ThroughputMode, UnixMillis, limits, planted,
 };
 
 pub use due::ChangeLimits;
@@ -169,6 +169,9 @@ impl Catalog {
         now: UnixMillis,
     ) -> Result<Decision, Refusal> {
         let table = self.named(name)?;
+        if let (Claim::Client, Some(update)) = (claim, &update.policy) {
+            return self.update_policy(table, update, now);
+        }
         let owner = claim.owner_of(table)?;
         self.check_owner(&owner)?;
         if *claim == Claim::Client && update.settings.tags == TagUpdate::Keep {
@@ -182,6 +185,27 @@ impl Catalog {
             return Err(RegionRefusal::StreamNeeded.into());
         }
         self.with_indexes(table, (updated, *claim != Claim::Region), &update.indexes, now)
+    }
+
+    /// A policy can be changed whatever else goes on: revoking a right must not wait for an index.
+    fn update_policy(
+        &self,
+        table: &TableDescription,
+        update: &PolicyUpdate,
+        now: UnixMillis,
+    ) -> Result<Decision, Refusal> {
+        // An object says nothing about the policies of streams.
+        if update.attachment == Attachment::Table {
+            Claim::Client.owner_of(table)?;
+        }
+        if matches!(table.status, TableStatus::Creating | TableStatus::Deleting) {
+            return Err(in_use(table));
+        }
+        self.check_level(update.document.is_some(), FeatureLevel::POLICIES)?;
+        let update = TableUpdate { policy: Some(update.clone()), ..TableUpdate::default() };
+        let updated = Arc::new(update::updated(table, &update, now)?);
+        let change = (*updated != *table).then(|| Change::PutTable(Arc::clone(&updated)));
+        Ok(Decision { changes: Vec::from_iter(change), outcome: Outcome::Updated(updated) })
     }
 
     /// Another index takes the place of this one.

@@ -39,8 +39,10 @@ impl FeatureLevel {
     /// There are remote clusters and global tables.
     pub const REGIONS: Self = Self(10);
 
+    /// Access keys may have policies and expire, there are roles, and tables may have resource policies.
+    pub const POLICIES: Self = Self(11);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
-    pub const NEXT: Self = Self(11);
+    pub const NEXT: Self = Self(12);
 
     /// The level with this number.
     pub const fn new(raw: u32) -> Self {
@@ -70,7 +72,7 @@ impl FeatureRange {
     /// What this build can read and write.
     pub const SUPPORTED: Self = Self {
         min: FeatureLevel::ONE_NODE,
-        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::REGIONS },
+        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::POLICIES },
     };
 
     /// From `min` to `max`; `None` if there is no level in it.

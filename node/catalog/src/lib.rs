@@ -53,7 +53,9 @@ mod replicas;
 mod scaling;
 mod split;
 
-pub use access_key::{AccessKey, AccessKeyCommand, AccessKeyError, AccessKeyId, Secret};
+pub use access_key::{
+    AccessKey, AccessKeyCommand, AccessKeyError, AccessKeyId, Grant, Secret, Trust,
+};
 pub use archive::{ArchiveCommand, ArchiveRefusal, NewBackup};
 pub use catalog::Catalog;
 pub use change::Change;

@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use stator_catalog::Catalog;
+use stator_operation::ServiceInfo;
+use stator_operation::permission::{Guard, Judge};
 use stator_operation::transaction::Try;
 use stator_operation::{
     ItemCommand, ItemRequest, ItemWork, Operation, Reply, Request, StreamRequest, Written,
@@ -27,12 +29,24 @@ pub struct Sent<'a> {
     pub body: &'a [u8],
     /// For a transaction, which try of its call it is.
     pub tried: Option<Try>,
+    /// What decides whether its caller may do it; `None` if the node itself asks.
+    pub guard: Option<&'a dyn Guard>,
 }
 
 impl<'a> Sent<'a> {
     /// A request whose client does not number its tries.
     pub const fn new(operation: Operation, body: &'a [u8]) -> Self {
-        Self { operation, body, tried: None }
+        Self { operation, body, tried: None, guard: None }
+    }
+
+    /// Has its guard, if it has one, judge it against this catalog.
+    pub(crate) fn judge(
+        &self,
+        catalog: &Catalog,
+        service: &ServiceInfo,
+        ask: impl FnOnce(Judge<'_>) -> Result<(), ApiError>,
+    ) -> Result<(), ApiError> {
+        self.guard.map_or(Ok(()), |guard| ask(Judge { catalog, service, guard }))
     }
 }
 
@@ -69,10 +83,11 @@ pub async fn check(
 
 fn validate(
     here: &impl Environment,
-    request: ItemRequest,
+    mut request: ItemRequest,
     catalog: &Catalog,
     sent: Sent<'_>,
 ) -> Result<ItemWork, ApiError> {
+    sent.judge(catalog, here.service(), |judge| judge.items(&mut request))?;
     if sent.tried.is_none() {
         return request.validate(catalog, here.service());
     }
@@ -117,7 +132,10 @@ pub async fn stream(
     sent: Sent<'_>,
 ) -> Result<Reply, ApiError> {
     let check = |request: StreamRequest| {
-        here.view(|picture| request.validate(&picture.catalog, here.service(), here.wall()))
+        here.view(|picture| {
+            sent.judge(&picture.catalog, here.service(), |judge| judge.stream(&request))?;
+            request.validate(&picture.catalog, here.service(), here.wall())
+        })
     };
     let work = match check(request) {
         // The stream may have been enabled a moment ago, by way of another node.

@@ -22,7 +22,7 @@ use crate::{
     members, replica, within,
 };
 
-mod access_key;
+pub mod access_key;
 mod answer;
 mod archive;
 pub mod backups;
@@ -161,7 +161,13 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
             Ok(CatalogCommand::Scaling { table: name.clone(), command })
         }
         Order::Archive(report) => Ok(report.command()),
-        Order::PutAccessKey(id, new) => access_key::put(id, new),
+        Order::PutAccessKey(id, new) => {
+            // What is absent is taken from the key as it is: not from a catalog that is behind.
+            if !leads_catalog(here, deadline).await {
+                return not_leader(here, None);
+            }
+            here.view(|picture| access_key::put(&picture.catalog, id, new, here.secret()))
+        }
         Order::DeleteAccessKey(id) => access_key::delete(id),
         Order::SplitAt(split, border) => Ok(CatalogCommand::Split(SplitCommand::Begin {
             partition: split.partition.0,

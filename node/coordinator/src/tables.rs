@@ -67,10 +67,15 @@ pub async fn change(
     request: Request,
     sent: Sent<'_>,
 ) -> Result<Reply, ApiError> {
+    let deadline = here.now() + DEADLINE;
+    // The policy of the table may have been attached a moment ago, by way of another node.
+    if sent.guard.is_some() && !catch_up(here, deadline).await {
+        return Err(ApiError::unavailable());
+    }
+    judge(here, &request, sent)?;
     if here.is_alone() {
         return Ok(change_here(here, request).await?);
     }
-    let deadline = here.now() + DEADLINE;
     let ask = |node| {
         let request = request.clone();
         async move {
@@ -86,6 +91,12 @@ pub async fn change(
     };
     let made = ask_leader(here, PartitionId::CATALOG, deadline, ask).await;
     made.unwrap_or_else(|| Err(ApiError::unavailable()))
+}
+
+fn judge(here: &impl Environment, request: &Request, sent: Sent<'_>) -> Result<(), ApiError> {
+    here.view(|picture| {
+        sent.judge(&picture.catalog, here.service(), |it| it.control(sent.operation, request))
+    })
 }
 
 /// Has another node decide, and waits until the catalog here has it.
@@ -134,8 +145,13 @@ pub async fn change_here(here: &impl Environment, request: Request) -> Result<Re
 ///
 /// # Errors
 /// What the client gets instead.
-pub async fn look_at(here: &impl Environment, request: Request) -> Result<Reply, ApiError> {
+pub async fn look_at(
+    here: &impl Environment,
+    request: Request,
+    sent: Sent<'_>,
+) -> Result<Reply, ApiError> {
     let is_current = !depends_on_tables(&request) || catch_up(here, here.now() + PATIENCE).await;
+    judge(here, &request, sent)?;
     let reply = match request {
         Request::DescribeTable(input) => describe(here, &input).await,
         Request::ListTables(input) => Ok(list(here, &input)),
@@ -163,6 +179,7 @@ const fn depends_on_tables(request: &Request) -> bool {
         Request::Look(
             Look::DescribeTimeToLive(_)
             | Look::ListTagsOfResource(_)
+            | Look::GetResourcePolicy(_)
             | Look::ListStreams(_)
             | Look::Transfer(_)
             | Look::Scaling(_),
@@ -249,9 +266,15 @@ async fn delete(here: &impl Environment, input: delete_table::Input) -> Result<R
 }
 
 async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply, NotMade> {
-    allow(here, alteration.operation(), alteration.table())?;
+    if !matches!(alteration, Alteration::ResourcePolicy(change) if change.is_of_stream()) {
+        allow(here, alteration.operation(), alteration.table())?;
+    }
     let (before, held) = match alteration {
         Alteration::UpdateTable(input) => counted(here, input.table()).await.unzip(),
+        Alteration::ResourcePolicy(_) => (
+            here.view(|picture| picture.catalog.table_by_name(alteration.table().name()).cloned()),
+            None,
+        ),
         // These answer nothing of the table.
         Alteration::UpdateTimeToLive(_)
         | Alteration::TagResource(_)
@@ -267,6 +290,7 @@ async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply
         | Alteration::UpdateTimeToLive(_)
         | Alteration::TagResource(_)
         | Alteration::UntagResource(_)
+        | Alteration::ResourcePolicy(_)
         | Alteration::Scaling(_) => decide(here, command, |it| alteration.refused(it)).await?,
     };
     let described = described(here, table, held.unwrap_or_default());

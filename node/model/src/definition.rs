@@ -116,12 +116,13 @@ impl TableDefinition {
 
     /// The table that clients make so.
     pub fn into_table(
-        self,
+        mut self,
         id: TableId,
         name: String,
         hash_secret: HashSecret,
         now: UnixMillis,
     ) -> TableDescription {
+        self.settings.policies.0.values_mut().for_each(|policy| policy.revision = now);
         // Partitions begin without what changes, all alike, and receive it next.
         let first = DescriptionVersion::FIRST;
         let version = if self.is_plain() { first } else { first.next() };
@@ -190,6 +191,7 @@ impl TableDefinition {
             stream: stream.map(StreamUpdate::Declared),
             time_to_live: expiry.cloned().map(TimeToLiveUpdate::Declared),
             settings,
+            policy: table.settings.policies.update_to(&self.settings.policies),
         })
     }
 }

@@ -43,6 +43,7 @@ pub mod object_store;
 pub mod planted;
 pub mod region;
 pub mod replication;
+pub mod resource_policy;
 pub mod rules;
 pub mod scaling;
 pub mod set;
@@ -81,6 +82,7 @@ pub use region::{LastWrite, RegionId, RemoteCluster, Stamp};
 pub use replication::{
     Link, Member, MemberRefusal, Phase, ReplicaStatus, Replication, SettingsChanged,
 };
+pub use resource_policy::{Attachment, PolicyUpdate, ResourcePolicies, ResourcePolicy};
 pub use rules::ValueRule;
 pub use set::{SetMembers, SetMismatch, set_union};
 pub use settings::{

@@ -2,13 +2,14 @@
 //!
 //! A new setting begins here: CONTRIBUTING.md says where else it goes.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
 use crate::scaling::AutoScaling;
-use crate::{OnDemandUpdate, RecoveryDays, TagUpdate};
+use crate::{OnDemandUpdate, RecoveryDays, ResourcePolicies, TagUpdate};
 
 /// Settings of a table; the default is what a table has if its creator does not set them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -31,6 +32,8 @@ pub struct TableSettings {
     pub auto_scaling: AutoScaling,
     /// How far back it can be restored; `None` without point-in-time recovery.
     pub recovery: Option<RecoveryDays>,
+    /// Its resource policy, and those of its streams.
+    pub policies: ResourcePolicies,
 }
 
 /// An update of [`TableSettings`]: `None` and `Keep` leave a setting as it is.
@@ -75,6 +78,8 @@ impl TableSettings {
             min_partitions: update.min_partitions.unwrap_or(self.min_partitions),
             auto_scaling: update.auto_scaling.as_ref().unwrap_or(&self.auto_scaling).clone(),
             recovery: update.recovery.unwrap_or(self.recovery),
+            // Their updates need the time: see `TableUpdate::policy`.
+            policies: self.policies.clone(),
         })
     }
 
@@ -151,7 +156,7 @@ impl fmt::Display for SettingsUpdate {
     }
 }
 
-/// Under which key a table is to be encrypted. Nothing encrypts yet.
+/// Which key wraps the keys of a table, on nodes that encrypt.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Encryption {
     /// A key that belongs to the service: what every table has.
@@ -268,6 +273,14 @@ impl Tags {
     /// Key and value of each.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().map(|(key, value)| (&**key, &**value))
+    }
+
+    /// The values of the keys that are this one, but for their case: policies name tags so. `key` is in lower case.
+    pub fn values_in_any_case(&self, key: &str) -> Vec<Cow<'_, str>> {
+        self.iter()
+            .filter(|(have, _)| have.to_lowercase() == key)
+            .map(|(_, value)| value.into())
+            .collect()
     }
 
     /// How many there are.

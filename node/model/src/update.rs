@@ -6,7 +6,8 @@
 use std::fmt;
 
 use crate::{
-    Billing, GlobalIndex, OnDemandCaps, SettingsUpdate, StreamView, TableDescription, Tags, Warmth,
+    Billing, GlobalIndex, OnDemandCaps, PolicyUpdate, SettingsUpdate, StreamView, TableDescription,
+    Tags, Warmth,
 };
 
 /// An update of a table.
@@ -24,6 +25,8 @@ pub struct TableUpdate {
     pub time_to_live: Option<TimeToLiveUpdate>,
     /// Its settings.
     pub settings: SettingsUpdate,
+    /// One of its resource policies.
+    pub policy: Option<PolicyUpdate>,
 }
 
 impl TableUpdate {
@@ -73,7 +76,11 @@ impl fmt::Display for TableUpdate {
         });
         let settings = Some(self.settings.to_string()).filter(|text| !text.is_empty());
         let all = billing.into_iter().chain(settings).chain(indexes).chain(stream).chain(expiry);
-        f.write_str(&all.collect::<Vec<_>>().join(", "))
+        let policy = self.policy.as_ref().map(|update| match update.document {
+            Some(_) => "another resource policy".to_owned(),
+            None => "no resource policy".to_owned(),
+        });
+        f.write_str(&all.chain(policy).collect::<Vec<_>>().join(", "))
     }
 }
 

@@ -88,24 +88,24 @@ impl Shape for KeysOfTable {
 /// A BatchGetItem request, checked by every rule that needs no table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    tables: Vec<Wanted>,
-    return_capacity: ReturnConsumedCapacity,
+    pub(crate) tables: Vec<Wanted>,
+    pub(crate) return_capacity: ReturnConsumedCapacity,
 }
 
 /// What is wanted of one table.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Wanted {
-    table: TableReference,
-    keys: Vec<AttributeMap>,
-    projection: Option<Given>,
+pub(crate) struct Wanted {
+    pub(crate) table: TableReference,
+    pub(crate) keys: Vec<AttributeMap>,
+    pub(crate) projection: Option<Given>,
     consistent: bool,
 }
 
 /// A projection, as it was given and what it means.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Given {
+pub(crate) struct Given {
     form: Form,
-    projection: Projection,
+    pub(crate) projection: Projection,
 }
 
 /// How a projection was given.

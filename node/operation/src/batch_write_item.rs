@@ -136,7 +136,7 @@ fn only_member<'de, A: MapAccess<'de>>(
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
     tables: Vec<(TableReference, Vec<Write>)>,
-    return_capacity: ReturnConsumedCapacity,
+    pub(crate) return_capacity: ReturnConsumedCapacity,
     return_metrics: ReturnItemCollectionMetrics,
 }
 
@@ -196,6 +196,13 @@ impl Input {
     /// The tables that the request names.
     pub fn tables(&self) -> impl Iterator<Item = &TableReference> {
         self.tables.iter().map(|(table, _)| table)
+    }
+
+    /// The items and keys for each table.
+    pub(crate) fn items(&self) -> impl Iterator<Item = (&TableReference, Vec<&AttributeMap>)> {
+        self.tables.iter().map(|(table, writes)| {
+            (table, writes.iter().map(|(Write::Put(item, _) | Write::Delete(item))| item).collect())
+        })
     }
 
     /// Makes this a batch of writes on `tables`, those that were named, in their order.

@@ -7,6 +7,7 @@ use stator_catalog::{Catalog, Command, Refusal};
 use stator_model::UnixMillis;
 use stator_protocol::ApiError;
 
+use crate::resource_policy;
 use crate::streams::list_streams;
 
 use crate::{
@@ -28,6 +29,8 @@ pub enum Look {
     ListTagsOfResource(list_tags_of_resource::Input),
     /// ListStreams.
     ListStreams(list_streams::Input),
+    /// GetResourcePolicy.
+    GetResourcePolicy(resource_policy::Target),
     /// An operation on exports or imports that changes nothing.
     Transfer(transfer::Describe),
     /// An operation of Application Auto Scaling that changes nothing.
@@ -55,6 +58,7 @@ impl Look {
                 Reply::ListTagsOfResource(input.reply(catalog, service)?)
             }
             Self::ListStreams(input) => Reply::ListStreams(input.reply(catalog, service, now)),
+            Self::GetResourcePolicy(target) => target.reply(catalog, service)?,
             Self::Transfer(input) => input.reply(catalog, service)?,
             Self::Scaling(input) => input.reply(catalog, service)?,
         })
@@ -72,6 +76,8 @@ pub enum Alteration {
     TagResource(Arc<tag_resource::Input>),
     /// UntagResource.
     UntagResource(Arc<untag_resource::Input>),
+    /// PutResourcePolicy or DeleteResourcePolicy.
+    ResourcePolicy(Arc<resource_policy::Change>),
     /// An operation of Application Auto Scaling that changes a target.
     Scaling(Arc<scaling::TargetChange>),
 }
@@ -84,6 +90,7 @@ impl Alteration {
             Self::UpdateTimeToLive(_) => Operation::UpdateTimeToLive,
             Self::TagResource(_) => Operation::TagResource,
             Self::UntagResource(_) => Operation::UntagResource,
+            Self::ResourcePolicy(change) => change.operation(),
             Self::Scaling(input) => Operation::Scaling(input.operation()),
         }
     }
@@ -95,6 +102,7 @@ impl Alteration {
             Self::UpdateTimeToLive(input) => input.table(),
             Self::TagResource(input) => input.table(),
             Self::UntagResource(input) => input.table(),
+            Self::ResourcePolicy(change) => &change.target.table,
             Self::Scaling(input) => input.table(),
         }
     }
@@ -109,6 +117,7 @@ impl Alteration {
             Self::UpdateTimeToLive(input) => input.validate(service),
             Self::TagResource(input) => input.validate(service),
             Self::UntagResource(input) => input.validate(service),
+            Self::ResourcePolicy(change) => change.validate(catalog, service),
             Self::Scaling(input) => input.validate(service),
         }?;
         match catalog.table_by_name(self.table().name()).filter(|it| it.loading.is_some()) {
@@ -123,6 +132,7 @@ impl Alteration {
             Self::UpdateTable(_) | Self::UpdateTimeToLive(_) => refusal::error(refusal),
             Self::TagResource(input) => input.refused(refusal),
             Self::UntagResource(input) => input.refused(refusal),
+            Self::ResourcePolicy(change) => change.refused(refusal),
             Self::Scaling(input) => input.refused(refusal),
         }
     }
@@ -133,6 +143,7 @@ impl Alteration {
             Self::UpdateTable(input) => Reply::UpdateTable(input.reply(table)),
             Self::UpdateTimeToLive(input) => Reply::UpdateTimeToLive(Arc::clone(input)),
             Self::TagResource(_) | Self::UntagResource(_) => Reply::Tagged,
+            Self::ResourcePolicy(change) => change.reply(table.before.as_deref(), &table.table),
             Self::Scaling(input) => input.reply(service),
         }
     }

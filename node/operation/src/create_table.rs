@@ -9,6 +9,7 @@ pub(crate) mod schema;
 use std::num::NonZeroU32;
 
 use stator_catalog::{Command, NewTable, Refusal};
+use stator_model::ResourcePolicies;
 use stator_model::definition::ThroughputDraft;
 use stator_model::{
     Encryption, TableDefinition, TableDraft, TableOwner, TableSettings, TableStatus,
@@ -16,6 +17,7 @@ use stator_model::{
 use stator_protocol::{ApiError, JsonWriter, parse};
 
 use crate::constraint::{Violations, none_refused};
+use crate::resource_policy;
 use crate::{DescribedTable, ServiceInfo, TableReference, refusal, settings};
 
 use members::Members;
@@ -24,7 +26,7 @@ use members::Members;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
     table: TableReference,
-    definition: TableDefinition,
+    pub(crate) definition: TableDefinition,
 }
 
 impl Input {
@@ -54,19 +56,18 @@ impl Input {
         random: [u8; 32],
         partitions: NonZeroU32,
     ) -> Result<Command, ApiError> {
-        let new = self.new_table("CreateTable", service, random, partitions)?;
+        let new = self.new_table(service, random, partitions)?;
         Ok(Command::CreateTable(Box::new(new)))
     }
 
     pub(crate) fn new_table(
         self,
-        operation: &str,
         service: &ServiceInfo,
         random: [u8; 32],
         partitions: NonZeroU32,
     ) -> Result<NewTable, ApiError> {
         let encryption = Some(&self.definition.settings.encryption);
-        settings::check_encryption(operation, encryption, service)?;
+        service.keys.allow(encryption)?;
         let name = self.table.local_name(service)?.ok_or_else(|| {
             let given = self.table.given();
             ApiError::validation(format!(
@@ -101,6 +102,8 @@ fn definition(
     let mut settings = settings.update()?;
     // A new table may ask for the default, unlike one that has it already.
     settings.encryption.take_if(|it| *it == Encryption::Default);
+    let policy = it.resource_policy.as_deref().map(resource_policy::document).transpose()?;
+    let policies = ResourcePolicies::declared(policy);
     let draft = TableDraft {
         attributes: attributes.expect("absent definitions are a violation"),
         key_schema: key_schema.expect("an absent key schema is a violation"),
@@ -115,7 +118,10 @@ fn definition(
             warm: it.warm_throughput.map(|warm| warm.units()),
         },
         tags: it.tags.into_iter().flatten().map(Into::into).collect(),
-        settings: TableSettings::default().updated(&settings).map_err(settings::refused)?,
+        settings: TableSettings {
+            policies,
+            ..TableSettings::default().updated(&settings).map_err(settings::refused)?
+        },
     };
     draft.check().map_err(|found| faults::error(&draft, &found))
 }

@@ -11,7 +11,7 @@ use crate::{ServiceInfo, TableReference};
 /// A DescribeTimeToLive request, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    table: TableReference,
+    pub(crate) table: TableReference,
 }
 
 impl Named for Input {

@@ -39,7 +39,7 @@ impl TableStatistics {
 /// A table with everything that `TableDescription` says of it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DescribedTable {
-    table: Arc<TableDescription>,
+    pub(crate) table: Arc<TableDescription>,
     statistics: TableStatistics,
     service: ServiceInfo,
     arn: String,
@@ -48,7 +48,7 @@ pub struct DescribedTable {
     /// Global indexes that are on their way out.
     gone: Vec<GlobalIndex>,
     /// The table before a change that has just been made.
-    before: Option<Arc<TableDescription>>,
+    pub(crate) before: Option<Arc<TableDescription>>,
 }
 
 impl DescribedTable {

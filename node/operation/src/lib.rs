@@ -48,6 +48,7 @@ mod only_table;
 mod options;
 pub mod page;
 mod page_members;
+pub mod permission;
 mod projected;
 pub mod put_item;
 pub mod query;
@@ -55,12 +56,14 @@ pub mod read;
 mod recording;
 mod refusal;
 mod request;
+pub mod resource_policy;
 pub mod scaling;
 pub mod scan;
 mod settings;
 pub mod statement;
 pub mod streams;
 mod table;
+mod table_keys;
 pub mod tag_resource;
 mod tags;
 pub mod transaction;
@@ -92,6 +95,7 @@ pub use recording::{Image, Recording};
 pub use request::{Reply, Request};
 pub use streams::StreamRequest;
 pub use table::{ServiceInfo, TableReference};
+pub use table_keys::TableKeys;
 pub use written::Written;
 
 /// An operation of the API.
@@ -113,6 +117,12 @@ pub enum Operation {
     UntagResource,
     /// ListTagsOfResource.
     ListTagsOfResource,
+    /// PutResourcePolicy.
+    PutResourcePolicy,
+    /// GetResourcePolicy.
+    GetResourcePolicy,
+    /// DeleteResourcePolicy.
+    DeleteResourcePolicy,
     /// UpdateTimeToLive.
     UpdateTimeToLive,
     /// DescribeTimeToLive.
@@ -201,7 +211,7 @@ pub struct OperationSpec {
     pub name: &'static str,
     /// What it does.
     pub kind: Kind,
-    /// The permission that it needs. Each PartiQL statement needs one of its own, such as `dynamodb:PartiQLSelect`.
+    /// The permission that it needs. Transactions and statements need those of their parts: see [`permission`].
     pub action: &'static str,
 }
 
@@ -262,6 +272,27 @@ pub const OPERATIONS: &[OperationSpec] = &[
         name: "ListTagsOfResource",
         kind: Kind::Control,
         action: "dynamodb:ListTagsOfResource",
+    },
+    OperationSpec {
+        operation: Operation::PutResourcePolicy,
+        service: Service::DynamoDb,
+        name: "PutResourcePolicy",
+        kind: Kind::Control,
+        action: "dynamodb:PutResourcePolicy",
+    },
+    OperationSpec {
+        operation: Operation::GetResourcePolicy,
+        service: Service::DynamoDb,
+        name: "GetResourcePolicy",
+        kind: Kind::Control,
+        action: "dynamodb:GetResourcePolicy",
+    },
+    OperationSpec {
+        operation: Operation::DeleteResourcePolicy,
+        service: Service::DynamoDb,
+        name: "DeleteResourcePolicy",
+        kind: Kind::Control,
+        action: "dynamodb:DeleteResourcePolicy",
     },
     OperationSpec {
         operation: Operation::UpdateTimeToLive,
@@ -584,6 +615,11 @@ impl OperationSpec {
 }
 
 impl Operation {
+    /// Its entry in [`OPERATIONS`].
+    pub fn spec(self) -> &'static OperationSpec {
+        OPERATIONS.iter().find(|spec| spec.operation == self).expect("every operation is listed")
+    }
+
     /// The operation that a target names.
     ///
     /// # Errors

@@ -35,7 +35,7 @@ impl Shape for Members {
 /// A ListTagsOfResource request, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    table: TableReference,
+    pub(crate) table: TableReference,
 }
 
 impl Input {

@@ -71,7 +71,7 @@ pub(crate) struct Asked {
     pub(crate) filter: Option<ItemCondition>,
     limit: Option<usize>,
     pub(crate) consistent: bool,
-    return_capacity: ReturnConsumedCapacity,
+    pub(crate) return_capacity: ReturnConsumedCapacity,
 }
 
 /// What the legacy filter is called.

@@ -60,8 +60,8 @@ impl Shape for Members {
 /// A Query request, checked by every rule that needs no table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    asked: Asked,
-    shown: Shown,
+    pub(crate) asked: Asked,
+    pub(crate) shown: Shown,
     conditions: Conditions,
     order: Order,
     filtered_by_legacy: bool,
@@ -110,6 +110,20 @@ impl Input {
     /// Whether it may take long to find out which large items pass the filter.
     pub(crate) fn asks_much(&self) -> bool {
         self.asked.asks_much()
+    }
+
+    /// Its partition key, and the names of the key attributes that it tests; `None` if it does not fit the table.
+    pub(crate) fn keys(
+        &self,
+        table: &Arc<TableDescription>,
+    ) -> Option<(Vec<KeyValue>, Vec<String>)> {
+        let attributes = Subject::new(table, self.index()).ok()?.keys();
+        let keys = self.conditions.clone().bind(&attributes).ok()?;
+        let tested = keys.partition.len() + keys.sort.len() + usize::from(keys.range.is_some());
+        Some((
+            keys.partition,
+            attributes.attributes().take(tested).map(|it| it.name.clone()).collect(),
+        ))
     }
 
     /// The index that it names, if it does.

@@ -9,6 +9,7 @@ use crate::backups::{
     restore_table_from_backup, restore_table_to_point_in_time, update_continuous_backups,
 };
 use crate::page::Paged;
+use crate::resource_policy;
 use crate::statement::{self, StatementRequest};
 use crate::streams::{describe_stream, get_records, get_shard_iterator, list_streams};
 use crate::transaction::{self, transact_get_items, transact_write_items};
@@ -77,6 +78,15 @@ impl Request {
             Operation::ListTagsOfResource => {
                 let input = list_tags_of_resource::Input::parse(body)?;
                 Self::Look(Look::ListTagsOfResource(input))
+            }
+            Operation::PutResourcePolicy => {
+                Self::Alter(Alteration::ResourcePolicy(resource_policy::Change::put(body)?.into()))
+            }
+            Operation::DeleteResourcePolicy => Self::Alter(Alteration::ResourcePolicy(
+                resource_policy::Change::delete(body)?.into(),
+            )),
+            Operation::GetResourcePolicy => {
+                Self::Look(Look::GetResourcePolicy(resource_policy::Target::parse(body)?))
             }
             Operation::DescribeTimeToLive => {
                 let input = describe_time_to_live::Input::parse(body)?;
@@ -269,6 +279,8 @@ pub enum Reply {
     Tagged,
     /// ListTagsOfResource.
     ListTagsOfResource(list_tags_of_resource::Output),
+    /// Any operation on a resource policy.
+    ResourcePolicy(resource_policy::Output),
     /// DescribeTimeToLive.
     DescribeTimeToLive(describe_time_to_live::Output),
     /// UpdateTimeToLive, which answers what it was asked for.
@@ -321,6 +333,7 @@ impl Reply {
             Self::DeleteTable(output) => output.write_json(writer),
             Self::UpdateTable(output) => output.write_json(writer),
             Self::Tagged => {}
+            Self::ResourcePolicy(output) => output.write_json(writer),
             Self::ListTagsOfResource(output) => output.write_json(writer),
             Self::DescribeTimeToLive(output) => output.write_json(writer),
             Self::UpdateTimeToLive(input) => input.write_json(writer),

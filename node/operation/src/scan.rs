@@ -48,8 +48,8 @@ impl Shape for Members {
 /// A Scan request, checked by every rule that needs no table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    asked: Asked,
-    shown: Shown,
+    pub(crate) asked: Asked,
+    pub(crate) shown: Shown,
     segment: Segment,
 }
 

@@ -8,7 +8,7 @@ use stator_model::{
 use stator_protocol::{ApiError, JsonKind, JsonWriter, Member, Scope, Shape, read_members};
 
 use crate::ServiceInfo;
-use crate::constraint::{Violations, invalid, none_refused};
+use crate::constraint::{Violations, invalid};
 use crate::options::Choice;
 
 /// Members of CreateTable and UpdateTable that are settings.
@@ -83,20 +83,6 @@ pub(crate) fn alone(update: &SettingsUpdate) -> [(bool, &'static str); 3] {
             "DeletionProtection modification must be the only operation in the request",
         ),
     ]
-}
-
-/// Whether this server takes this encryption.
-///
-/// # Errors
-/// ValidationException that names `SSESpecification`.
-pub(crate) fn check_encryption(
-    operation: &str,
-    encryption: Option<&Encryption>,
-    service: &ServiceInfo,
-) -> Result<(), ApiError> {
-    let is_refused =
-        matches!(encryption, Some(Encryption::Kms { .. })) && !service.takes_encryption;
-    none_refused(operation, if is_refused { &["SSESpecification"] } else { &[] })
 }
 
 /// The error of a setting that cannot be updated so.

@@ -18,6 +18,7 @@ pub mod execute;
 mod given;
 mod next_token;
 mod outcome;
+mod permission;
 mod select;
 pub mod transaction;
 mod write;
@@ -114,7 +115,7 @@ pub enum Output {
 
 /// A statement with the table that it names.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Named {
+pub(crate) struct Named {
     table: TableReference,
     index: Option<String>,
     verb: Verb,

@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use stator_catalog::Catalog;
 use stator_model::limits::{NAME_CHARS, NAME_CHARS_LEAST};
-use stator_model::{HashSecret, TableDescription, TableId, TableStatus};
+use stator_model::{TableDescription, TableStatus};
 use stator_protocol::ApiError;
 
+use crate::TableKeys;
 use crate::constraint::{Violations, invalid};
 
 /// Characters of an ARN.
@@ -20,8 +21,8 @@ pub struct ServiceInfo {
     pub region: String,
     /// The account that ARNs name: 12 digits.
     pub account: String,
-    /// Whether tables may ask for encryption. Nothing encrypts yet: `dev` alone takes it, for programs that always ask.
-    pub takes_encryption: bool,
+    /// The keys that `SSESpecification` may name.
+    pub keys: TableKeys,
 }
 
 impl ServiceInfo {
@@ -30,32 +31,10 @@ impl ServiceInfo {
         format!("arn:aws:dynamodb:{}:{}:{resource}", self.region, self.account)
     }
 
-    /// The ARN of the key that `KMSMasterKeyId` means; of the one that the service manages if there is none.
-    pub fn kms_key_arn(&self, key: Option<&str>) -> String {
-        let key = key.unwrap_or("alias/aws/dynamodb");
-        if key.starts_with("arn:") {
-            return key.to_owned();
-        }
-        let id = match key.strip_prefix("alias/") {
-            // Of an alias, the service shows the key behind it. There is none here: the name gives it an id.
-            Some(alias) => id_of_alias(alias).to_string(),
-            None => key.to_owned(),
-        };
-        format!("arn:aws:kms:{}:{}:key/{id}", self.region, self.account)
-    }
-
     /// The ARN of a table.
     pub fn table_arn(&self, name: &str) -> String {
         self.arn(&format!("table/{name}"))
     }
-}
-
-/// An id that is always the same for an alias.
-fn id_of_alias(alias: &str) -> TableId {
-    let half = |secret| HashSecret::from_bytes([secret; 16]).hash(alias.as_bytes()).0.to_be_bytes();
-    let mut id = [0; 16];
-    id.iter_mut().zip(half(0).into_iter().chain(half(1))).for_each(|(to, from)| *to = from);
-    TableId::from_random(id)
 }
 
 /// A table as a request names it: by its name or by its ARN.

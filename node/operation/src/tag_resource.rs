@@ -36,7 +36,7 @@ impl Shape for Members {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
     table: TableReference,
-    tags: Tags,
+    pub(crate) tags: Tags,
 }
 
 impl Input {

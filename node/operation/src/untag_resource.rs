@@ -35,7 +35,7 @@ impl Shape for Members {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
     table: TableReference,
-    keys: Vec<String>,
+    pub(crate) keys: Vec<String>,
 }
 
 impl Input {

@@ -64,6 +64,7 @@ impl Input {
         let on_demand = it.on_demand_throughput.map(|caps| caps.update()).transpose()?;
         settings.on_demand = on_demand.unwrap_or_default();
         let update = TableUpdate {
+            policy: None,
             billing: billing_update(mode, units.flatten())?,
             warm: it.warm_throughput.map(|warm| warm.update()).unwrap_or_default(),
             indexes: indexes::updates(indexes, &definitions.unwrap_or_default())?,
@@ -101,7 +102,7 @@ impl Input {
         let name = self.table.local_name(service)?;
         let name = name.ok_or_else(|| ApiError::named_table_not_found(self.table.name()))?;
         let encryption = self.update.settings.encryption.as_ref();
-        settings::check_encryption("UpdateTable", encryption, service)?;
+        service.keys.allow(encryption)?;
         Ok(Command::update_table(name, self.update.clone()))
     }
 

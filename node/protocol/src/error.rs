@@ -104,6 +104,19 @@ impl ApiError {
         Self::new(ErrorCode::UnrecognizedClientException, message)
     }
 
+    /// Temporary credentials whose time is over.
+    pub fn expired_token() -> Self {
+        let message = "The security token included in the request is expired";
+        Self::new(ErrorCode::ExpiredTokenException, message)
+    }
+
+    /// No resource policy, or not the revision that was expected: `detail` says which.
+    pub fn policy_not_found(detail: &str) -> Self {
+        let message =
+            format!("Resource-based policy not found for the provided ResourceArn: {detail}");
+        Self::new(ErrorCode::PolicyNotFoundException, message)
+    }
+
     /// No such table, or one that does not serve yet or any more: what operations on items answer.
     pub fn table_not_found() -> Self {
         Self::new(ErrorCode::ResourceNotFoundException, "Requested resource not found")

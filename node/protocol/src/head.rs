@@ -51,6 +51,12 @@ impl ContentType {
     }
 }
 
+/// Whether this content type is that of a form. A form without a target is for the Security Token Service.
+pub fn is_form(content_type: Option<&str>) -> bool {
+    let named = content_type.and_then(|header| header.split(';').next()).unwrap_or("");
+    named.trim().eq_ignore_ascii_case("application/x-www-form-urlencoded")
+}
+
 /// Which API a target names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Service {

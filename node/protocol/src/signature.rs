@@ -9,16 +9,17 @@
 //!
 //! IMPORTANT: what is not signed must not be believed. `X-Amz-Target` says what is done with a body, so an attacker who could
 //! add or change it would make a deletion of a read: every `x-amz-*` header that is there must be signed, and stand
-//! once. The hash of the payload is that of the bytes that came, whatever `X-Amz-Content-Sha256` claims. Path and query
-//! stand in what is signed as they came; in another form than the canonical one they never fit.
+//! once. The hash of the payload is that of the bytes that came, whatever `X-Amz-Content-Sha256` claims.
 
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};
 use stator_model::UnixMillis;
 
 use self::stamp::Stamp;
+use crate::head::is_form;
 use crate::{ApiError, Credentials, Target};
 
+mod canonical;
 mod stamp;
 #[cfg(test)]
 mod tests;
@@ -27,6 +28,9 @@ const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 const SERVICE: &str = "dynamodb";
 /// The name for which SDKs sign requests to Application Auto Scaling.
 const SCALING: &str = "application-autoscaling";
+/// The same for the Security Token Service.
+const STS: &str = "sts";
+const TOKEN: &str = "x-amz-security-token";
 const END: &str = "aws4_request";
 
 /// The head of a request to `POST`, as it came.
@@ -51,6 +55,16 @@ impl<'a> Received<'a> {
     fn text(&self, name: &str) -> Option<&'a str> {
         std::str::from_utf8(self.header(name)?).ok()
     }
+
+    /// The values of a signed header. One that this server reads must stand once.
+    fn signed_values(&self, name: &str) -> Option<impl Iterator<Item = &'a [u8]>> {
+        let mut values =
+            self.headers.iter().filter(move |(have, _)| *have == name).map(|(_, it)| *it);
+        let (first, second) = (values.next()?, values.next());
+        let is_read =
+            || name.starts_with("x-amz-") || matches!(name, "host" | "date" | "content-type");
+        (second.is_none() || !is_read()).then(|| std::iter::once(first).chain(second).chain(values))
+    }
 }
 
 /// A request that says which key signed it, when and for what. Whether that is true, [`verify`](Self::verify) says.
@@ -58,6 +72,7 @@ impl<'a> Received<'a> {
 pub struct Signed<'a> {
     request: Received<'a>,
     access_key: &'a str,
+    token: Option<&'a str>,
     /// When, as its header has it.
     date: &'a str,
     /// Day, region, service and end.
@@ -105,17 +120,22 @@ impl<'a> Signed<'a> {
             )));
         }
         let (access_key, scope) = claim.check_scope(&request, regions, stamp, date)?;
-        if request.headers.iter().any(|(name, _)| *name == "x-amz-security-token") {
-            // No sessions are handed out here, so it is no token of ours.
-            return Err(ApiError::unrecognized_client());
-        }
+        let has_token = request.headers.iter().any(|(name, _)| *name == TOKEN);
+        let token =
+            has_token.then(|| request.text(TOKEN).ok_or_else(ApiError::unrecognized_client));
+        let token = token.transpose()?;
         let Claim { headers, signature, .. } = claim;
-        Ok(Self { request, access_key, date, scope, headers, signature })
+        Ok(Self { request, access_key, token, date, scope, headers, signature })
     }
 
     /// The access key that the request claims to be signed with.
     pub const fn access_key(&self) -> &'a str {
         self.access_key
+    }
+
+    /// Its session token, if that key is a temporary one.
+    pub const fn token(&self) -> Option<&'a str> {
+        self.token
     }
 
     /// The day, the region and the service that its key is derived for, as [`SigningKey::derive`] takes them.
@@ -153,7 +173,9 @@ impl<'a> Signed<'a> {
     fn hash(&self, BodyHash(body): &BodyHash) -> Option<[u8; 32]> {
         let Received { path, query, .. } = self.request;
         let mut text = Sha256::new();
-        for part in ["POST\n", path, "\n", query.unwrap_or_default(), "\n"] {
+        let (path, query) =
+            (canonical::path(path), query.map(canonical::query).unwrap_or_default());
+        for part in ["POST\n", &path, "\n", &query, "\n"] {
             text.update(part);
         }
         let mut before = "";
@@ -164,7 +186,12 @@ impl<'a> Signed<'a> {
             before = name;
             text.update(name);
             text.update(b":");
-            put_value(self.request.header(name)?, &mut text);
+            for (at, value) in self.request.signed_values(name)?.enumerate() {
+                if at > 0 {
+                    text.update(b",");
+                }
+                put_value(value, &mut text);
+            }
             text.update(b"\n");
         }
         text.update(b"\n");
@@ -280,8 +307,11 @@ impl<'a> Claim<'a> {
         }
         let is_scaling =
             || service == SCALING && Target::is_of_scaling(request.text("x-amz-target"));
-        if service != SERVICE && !is_scaling() {
-            wrong += &format!("Credential should be scoped to correct service: '{SERVICE}'. ");
+        let is_of_sts = request.headers.iter().all(|(name, _)| *name != "x-amz-target")
+            && is_form(request.text("content-type"));
+        let wanted = if is_of_sts { STS } else { SERVICE };
+        if service != wanted && !is_scaling() {
+            wrong += &format!("Credential should be scoped to correct service: '{wanted}'. ");
         }
         if end != END {
             wrong += &format!(

@@ -198,8 +198,11 @@ pub enum PieceError {
     Store(#[from] stator_store::Error),
 }
 
+type OnNewTablet = Box<dyn Fn(PartitionId, TabletId) + Send>;
+
 /// Snapshots that come in. One per node, owned by a thread that may wait for the store.
 pub struct SnapshotInbox {
+    on_new_tablet: OnNewTablet,
     engine: Arc<dyn Engine>,
     start: StartNumber,
     minted: u32,
@@ -223,6 +226,7 @@ impl SnapshotInbox {
     /// The inbox of a process that has started so often.
     pub fn new(engine: Arc<dyn Engine>, start: StartNumber) -> Self {
         Self {
+            on_new_tablet: Box::new(|_, _| {}),
             engine,
             start,
             minted: FIRST_TABLET,
@@ -230,6 +234,12 @@ impl SnapshotInbox {
             unused: Vec::new(),
             received: 0,
         }
+    }
+
+    /// The same, but `call` learns of each tablet before anything is written to it.
+    #[must_use]
+    pub fn on_new_tablet(self, call: impl Fn(PartitionId, TabletId) + Send + 'static) -> Self {
+        Self { on_new_tablet: Box::new(call), ..self }
     }
 
     /// Takes a piece in, if this node wants a snapshot of its partition; else what came before is given up. Returns the
@@ -275,6 +285,7 @@ impl SnapshotInbox {
     /// Takes the first piece in, and returns the tablet if it is the last one, too.
     fn begin(&mut self, at: (NodeId, u64), piece: Piece) -> Result<Option<TabletId>, PieceError> {
         let tablet = self.mint();
+        (self.on_new_tablet)(PartitionId::new(piece.group), tablet);
         if piece.is_last {
             let mut batch = Batch::default();
             piece.entries.into_iter().for_each(|pair| batch.put(tablet, &pair.key, pair.value));

@@ -195,7 +195,7 @@ mod tests {
         let service = ServiceInfo {
             region: "r".to_owned(),
             account: "0".to_owned(),
-            takes_encryption: false,
+            keys: Default::default(),
         };
         let Ok(Request::Items(request)) = Request::parse(operation, body.as_bytes()) else {
             panic!("{body}");

@@ -162,4 +162,8 @@ impl Service for AtOnce {
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>> {
         self.node.access_key(id)
     }
+
+    fn roles(&self, name: &str) -> Vec<Arc<AccessKey>> {
+        self.node.roles(name)
+    }
 }

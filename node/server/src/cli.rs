@@ -13,7 +13,7 @@ mod archive;
 mod recover;
 mod regions;
 
-pub use admin::{AccessKeyCommand, Admin, AdminCommand};
+pub use admin::{AccessKeyCommand, Admin, AdminCommand, GrantOptions};
 pub use archive::{ArchiveCommand, BackupCommand, PutStore, RestoreCommand, StoreCommand};
 pub use recover::Recover;
 pub use regions::RegionCommand;
@@ -137,6 +137,10 @@ pub struct Dev {
     /// global index has all that was written before it is read, so that tests need not wait.
     #[arg(long)]
     pub eventual: bool,
+
+    /// Speak HTTPS, with a certificate for this machine from an authority that is made at the first start
+    #[arg(long)]
+    pub tls: bool,
 
     /// Throttle requests: Ignore (never), Enforce (by the units of tables) or Strict (also by DynamoDB's limits of partitions)
     #[arg(long, value_name = "MODE", default_value = "Ignore")]

@@ -37,7 +37,9 @@ use stator_admin::{Document, FILE_BYTES, Place};
 use stator_catalog::Addresses;
 use stator_replica::STALENESS;
 
+mod audit;
 mod check;
+mod encryption;
 mod global_indexes;
 mod memory;
 #[cfg(test)]
@@ -47,7 +49,9 @@ mod streams;
 #[cfg(test)]
 mod tests;
 
+pub use audit::Audit;
 pub use check::Problem;
+pub use encryption::Encryption;
 pub use global_indexes::GlobalIndexes;
 pub use memory::Memory;
 pub use repair::Repair;
@@ -79,6 +83,13 @@ pub struct Config {
     pub seeds: Vec<String>,
     /// How nodes and operators prove who they are. May be absent on loopback only.
     pub tls: Option<Tls>,
+    /// TLS for clients. They speak plain HTTP if absent.
+    pub client_tls: Option<ClientTls>,
+    /// The keys that encrypt the data directory. It cannot be added to, or taken from, a directory that exists.
+    pub encryption: Option<Encryption>,
+    /// Which requests about items the audit log has. It always has those about tables.
+    #[serde(default)]
+    pub audit: Audit,
     /// What becomes of the replicas of a node that is silent for long.
     #[serde(default)]
     pub repair: Repair,
@@ -178,6 +189,20 @@ pub struct Tls {
     /// Whether `/metrics`, too, answers only who shows one of the cluster. They name tables.
     #[serde(default)]
     pub protect_metrics: bool,
+}
+
+/// `clientTls`: files in PEM, which may be replaced while the node runs.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ClientTls {
+    /// The certificate for the names that clients use, and what leads from it to its authority.
+    pub certificate: PathBuf,
+    /// Its key.
+    pub key: PathBuf,
+    /// A second port that has TLS, while `listen.client` stays plain. If absent, `listen.client` has TLS.
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    pub listen: Option<SocketAddr>,
 }
 
 /// The configuration is refused.

@@ -5,7 +5,7 @@
 //! writes. Nothing here survives a crash, and nothing here needs to.
 //!
 //! ```text
-//! listen ──► guard (bytes, time) ──► hyper ──► answer: access key ► body ► signature ► checks ► Service ► reply
+//! listen ──► TLS ──► guard (bytes, time) ──► hyper ──► answer: access key ► body ► signature ► checks ► Service ► reply
 //! ```
 //!
 //! A client that goes away does not cancel its request: connections may be half closed, so hyper does
@@ -15,17 +15,20 @@
 mod answer;
 mod body;
 mod budget;
+mod certificate;
 mod framing;
 mod guard;
 mod limits;
 mod listen;
 mod reply;
 mod signatures;
+mod sts;
 
 use std::future::Future;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use stator_access::{Caller, Callers};
 use stator_admin::api::{Failure, Reset};
 use stator_catalog::AccessKey;
 pub use stator_coordinator::items::Sent;
@@ -34,12 +37,14 @@ use stator_operation::{Reply, Request};
 use stator_protocol::ApiError;
 use tokio::runtime::Handle;
 
+pub use certificate::Certificate;
 pub use framing::{Framing, Refusal, Refused, Stage};
 pub use limits::Limits;
 pub use listen::{Listener, Port};
 
 use self::budget::Budget;
-use self::signatures::Signatures;
+use crate::ACCOUNT;
+use crate::config::Audit;
 use crate::lines::Lines;
 use crate::metrics::Metrics;
 use crate::turns::{Apart, Turns};
@@ -86,6 +91,11 @@ pub trait Service: Send + Sync + 'static {
 
     /// The access key of this id, if there is one now.
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>>;
+
+    /// The roles of this name.
+    fn roles(&self, _name: &str) -> Vec<Arc<AccessKey>> {
+        Vec::new()
+    }
 }
 
 impl<S: Service> Service for Arc<S> {
@@ -111,6 +121,10 @@ impl<S: Service> Service for Arc<S> {
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>> {
         S::access_key(self, id)
     }
+
+    fn roles(&self, name: &str) -> Vec<Arc<AccessKey>> {
+        S::roles(self, name)
+    }
 }
 
 /// The edge of one node.
@@ -123,8 +137,14 @@ pub struct Edge<S> {
     turns: Arc<Turns<Client>>,
     /// For what takes long.
     apart: Apart<Client>,
-    /// `None`: any credentials are accepted.
-    signatures: Option<Signatures>,
+    /// The regions that may be signed for; any if there are none. `None`: any credentials are accepted.
+    signed_regions: Option<Vec<String>>,
+    callers: Callers,
+    /// The caller of requests whose credentials are neither checked nor known.
+    anybody: Arc<Caller>,
+    audit: Arc<Audit>,
+    /// Of credentials that were rejected.
+    rejections: Arc<Lines>,
     /// What `GET /` answers.
     healthy: Bytes,
     /// Of requests that failed.
@@ -148,7 +168,11 @@ impl<S: Service> Edge<S> {
             apart: Apart::new(apart),
             limits: Arc::new(limits),
             metrics,
-            signatures: None,
+            signed_regions: None,
+            callers: Callers::new(ACCOUNT),
+            anybody: Arc::new(Caller::unrestricted(ACCOUNT, "dev")),
+            audit: Arc::default(),
+            rejections: Arc::default(),
             healthy: Bytes::from(format!("healthy: dynamodb.{region}.amazonaws.com ")),
             lines: Arc::default(),
         }
@@ -158,7 +182,13 @@ impl<S: Service> Edge<S> {
     /// if there are none.
     #[must_use]
     pub fn checking_signatures(self, regions: Vec<String>) -> Self {
-        Self { signatures: Some(Signatures::new(regions)), ..self }
+        Self { signed_regions: Some(regions), ..self }
+    }
+
+    /// The same, but the audit log has these requests about items.
+    #[must_use]
+    pub fn auditing(self, audit: Audit) -> Self {
+        Self { audit: Arc::new(audit), ..self }
     }
 
     /// The service behind it.

@@ -18,29 +18,38 @@ const SHOWN_TABLES: usize = 10;
 pub(crate) fn greeting(
     nodes: &[(SocketAddr, SocketAddr)],
     options: &Dev,
+    authority: Option<&Path>,
     tables: &[DeclaredTable],
 ) -> String {
+    let scheme = authority.map_or("http", |_| "https");
     let Some(((client, admin), others)) = nodes.split_first() else { return String::new() };
-    let mut lines = ports(*client, ("http", *admin), &options.storage());
+    let mut lines = ports((scheme, *client), ("http", *admin), &options.storage());
     lines.extend((1..).zip(others).map(|(at, (client, admin))| {
-        format!("node-{at} http://{client} is the same database, admin http://{admin}")
+        format!("node-{at} {scheme}://{client} is the same database, admin http://{admin}")
     }));
     if !tables.is_empty() {
         lines.push(format!("tables {} (from manifests)", shown(tables)));
     }
-    lines.extend(next_steps(*client, &options.region, tables.first()));
+    lines.extend(
+        authority.map(|file| {
+            format!("Clients trust it after:\n  export AWS_CA_BUNDLE={}", absolute(file))
+        }),
+    );
+    lines.extend(next_steps((scheme, *client), &options.region, tables.first()));
     lines.join("\n")
 }
 
 /// The same for a node of several.
 pub(crate) fn greeting_of_member(
-    client: SocketAddr,
+    (client, secure): (SocketAddr, Option<SocketAddr>),
     admin: SocketAddr,
     config: &Config,
     file: &Path,
 ) -> String {
     let scheme = if config.tls.is_some() { "https" } else { "http" };
-    let mut lines = ports(client, (scheme, admin), &config.data);
+    let of_client = if secure == Some(client) { "https" } else { "http" };
+    let mut lines = ports((of_client, client), (scheme, admin), &config.data);
+    lines.extend(secure.filter(|it| *it != client).map(|it| format!("tls    https://{it}")));
     let cluster = u128::from_be_bytes(config.cluster.id);
     lines.push(format!("node   {} of cluster {cluster:032x}", config.node.name));
     lines.push(
@@ -50,18 +59,18 @@ pub(crate) fn greeting_of_member(
     lines.push(format!("  export $(stator-node admin --config {} access-key put)", absolute(file)));
     let (reachable, region) = (reachable(client), &config.region);
     lines.push(format!(
-        "  aws dynamodb list-tables --endpoint-url http://{reachable} --region {region}"
+        "  aws dynamodb list-tables --endpoint-url {of_client}://{reachable} --region {region}"
     ));
     lines.join("\n")
 }
 
 fn ports(
-    client: SocketAddr,
+    (of_client, client): (&str, SocketAddr),
     (scheme, admin): (&str, SocketAddr),
     storage: &Storage,
 ) -> Vec<String> {
     vec![
-        format!("stator-node listening on http://{client}"),
+        format!("stator-node listening on {of_client}://{client}"),
         format!("data   {}", place(storage)),
         format!("admin  {scheme}://{admin} (/healthz, /readyz, /metrics)"),
     ]
@@ -75,12 +84,16 @@ pub(crate) fn reachable(mut port: SocketAddr) -> SocketAddr {
     port
 }
 
-fn next_steps(client: SocketAddr, region: &str, table: Option<&DeclaredTable>) -> Vec<String> {
+fn next_steps(
+    (scheme, client): (&str, SocketAddr),
+    region: &str,
+    table: Option<&DeclaredTable>,
+) -> Vec<String> {
     let reachable = reachable(client);
     let example = |command| {
         format!(
             "  AWS_ACCESS_KEY_ID=any AWS_SECRET_ACCESS_KEY=any aws dynamodb {command} \
-             --endpoint-url http://{reachable} --region {region}"
+             --endpoint-url {scheme}://{reachable} --region {region}"
         )
     };
     let first = "Any credentials are accepted. Next:".to_owned();
@@ -169,7 +182,7 @@ mod tests {
         let address = |text: &str| -> SocketAddr { text.parse().expect("valid") };
         let nodes = [("0.0.0.0:8000", "127.0.0.1:1"), ("0.0.0.0:8001", "127.0.0.1:2")];
         let nodes = nodes.map(|(client, admin)| (address(client), address(admin)));
-        let text = greeting(&nodes, &options, tables);
+        let text = greeting(&nodes, &options, None, tables);
         text.lines().map(str::to_owned).collect()
     }
 

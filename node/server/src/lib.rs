@@ -9,6 +9,7 @@
 
 pub mod admin;
 mod at_once;
+mod audit;
 pub mod cli;
 pub mod clock;
 pub mod config;
@@ -20,6 +21,7 @@ pub mod manifests;
 pub mod metrics;
 pub mod node;
 pub mod peer;
+mod permit;
 mod places;
 mod priority;
 pub mod process;
@@ -27,3 +29,6 @@ pub mod random;
 mod regions;
 mod reset;
 mod turns;
+
+/// The account that ARNs name: all zeros, as in DynamoDB Local.
+const ACCOUNT: &str = "000000000000";

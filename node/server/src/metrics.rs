@@ -8,6 +8,7 @@
 
 mod archive;
 mod capacity;
+mod encryption;
 mod log;
 mod regions;
 mod replica;
@@ -28,6 +29,7 @@ use stator_protocol::ErrorCode;
 
 pub(crate) use self::archive::ArchiveMetrics;
 pub(crate) use self::capacity::Capacity;
+pub(crate) use self::encryption::EncryptionMetrics;
 pub(crate) use self::log::{LogMetrics, MeteredDir};
 pub(crate) use self::regions::RegionMetrics;
 pub(crate) use self::replica::{ReplicaMetrics, Replicas};
@@ -88,6 +90,7 @@ pub struct Metrics {
     other: PerOperation,
     /// By operation and code. Looked up when a request fails, which need not be fast.
     errors: IntCounterVec,
+    rejections: IntCounterVec,
     /// Requests being answered.
     pub(crate) requests_in_flight: IntGauge,
     /// Connections open.
@@ -141,6 +144,14 @@ impl Metrics {
             &["operation", "code"],
         )?;
         registry.register(Box::new(errors.clone()))?;
+        let rejections = IntCounterVec::new(
+            Opts::new(
+                "stator_server_authentication_failures_total",
+                "Credentials that were not accepted, by the access key or role that they claim, and by the name of the error.",
+            ),
+            &["key", "code"],
+        )?;
+        registry.register(Box::new(rejections.clone()))?;
         let build = IntGaugeVec::new(
             Opts::new(
                 "stator_server_build_info",
@@ -162,6 +173,7 @@ impl Metrics {
             operations: OPERATIONS.iter().map(|spec| per_operation(spec.label())).collect(),
             other: per_operation("other"),
             errors,
+            rejections,
             requests_in_flight: gauge(
                 &registry,
                 "stator_server_requests_in_flight",
@@ -208,6 +220,11 @@ impl Metrics {
     /// Counts a request that is answered with this error.
     pub(crate) fn failed(&self, operation: &str, code: ErrorCode) {
         self.errors.with_label_values(&[operation, code.name()]).inc();
+    }
+
+    /// Counts credentials that were not accepted.
+    pub(crate) fn rejected(&self, key: &str, code: &str) {
+        self.rejections.with_label_values(&[key, code]).inc();
     }
 
     /// Counts an answered request.

@@ -13,6 +13,7 @@ mod by_itself;
 mod call_message;
 pub mod data_dir;
 mod disk;
+mod encryption;
 mod environment;
 mod hand_over;
 mod mailbox;
@@ -53,8 +54,8 @@ use self::threads::{Incoming, Outgoing, Parts, Picture, Threads};
 use crate::cli::Storage;
 use crate::manifests::Owners;
 use crate::metrics::{
-    ArchiveMetrics, Capacity, Metrics, NodeMetrics, RegionMetrics, ReplicaMetrics, Replicas,
-    StatementPlans,
+    ArchiveMetrics, Capacity, EncryptionMetrics, Metrics, NodeMetrics, RegionMetrics,
+    ReplicaMetrics, Replicas, StatementPlans,
 };
 use crate::regions::Dialler;
 use crate::{clock, peer, random};
@@ -117,6 +118,8 @@ pub struct Node {
     metrics: ReplicaMetrics,
     settings: Settings,
     shared: Arc<Shared>,
+    /// For the requests that other regions forward.
+    audit: Arc<crate::config::Audit>,
     /// Set when it begins to work by itself.
     own_store: OnceLock<OwnStore>,
     scratch: Scratch,
@@ -150,6 +153,18 @@ pub enum Error {
     /// The store cannot be opened.
     #[error("the store cannot be opened")]
     Store(#[from] stator_store::Error),
+    /// The keys of the data directory cannot be had.
+    #[error(transparent)]
+    Keys(#[from] stator_keyring::Error),
+    /// The log has what no key opens.
+    #[error(
+        "the Raft log of {partition} cannot be decrypted: a file of the folder keys is missing; restore it from a copy, or replace \
+         this node"
+    )]
+    Undecryptable {
+        /// Of which partition.
+        partition: PartitionId,
+    },
     /// Log and store do not fit each other.
     #[error("the replicas in {} cannot be restarted{}", path.display(), whole_up_to(cut.as_ref()))]
     Replicas {
@@ -199,8 +214,7 @@ impl Node {
         let (disk, identity, dir) = Disk::of_node(
             &options.storage,
             beginner,
-            options.segment_bytes,
-            Default::default(),
+            disk::Options { segment_bytes: options.segment_bytes, ..Default::default() },
             &metrics,
         )?;
         let forming = Forming { cluster: identity.cluster, node: identity.node, replica: REPLICA };
@@ -226,7 +240,11 @@ impl Node {
     ) -> Result<(Self, Threads), Error> {
         let engine = Arc::clone(&parts.engine);
         let keeps_streams = parts.core.change_limits().shards.keeps_when_full;
-        let scratch = own_store::scratch(path.clone());
+        let encryption = parts.cipher.as_ref().map(|cipher| Arc::clone(&cipher.encryption));
+        if let Some(encryption) = &encryption {
+            encryption.keep_up(EncryptionMetrics::register(&metrics.registry)?)?;
+        }
+        let scratch = own_store::scratch(path.clone(), encryption.is_some());
         let space = Arc::new(Space::new(path, Arc::clone(&engine)));
         let forecast = Mutex::new(Forecast::new(Arc::clone(&space), &metrics.registry)?);
         let (events, picture, threads) = threads::start(parts, Arc::clone(&space), metrics)?;
@@ -258,6 +276,7 @@ impl Node {
             metrics: metrics.replica.clone(),
             settings: Settings { keeps_streams, ..SETTINGS },
             shared,
+            audit: Arc::default(),
             others: None,
         };
         Ok((node, threads))

@@ -29,7 +29,7 @@ mod queue;
 mod registry;
 mod stream;
 mod targets;
-mod tls;
+pub(crate) mod tls;
 mod troubles;
 
 use std::net::SocketAddr;
@@ -45,8 +45,8 @@ pub(crate) use self::hello::is_name;
 pub use self::inbound::{Inbound, Message, PeerEvent};
 pub use self::lane::{Lane, LaneLimits, PerLane};
 pub use self::options::{Error, Identity, KnownNode, Limits, Options, Security};
-pub(crate) use self::tls::names_cluster;
 pub use self::tls::{Tls, TlsError, TlsFiles};
+pub(crate) use self::tls::{first_uri, names_cluster};
 
 use self::inbound::Intake;
 use self::registry::Registry;

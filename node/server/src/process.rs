@@ -17,6 +17,7 @@
 
 mod around;
 mod cluster;
+mod dev_certificate;
 mod member;
 mod signals;
 
@@ -34,9 +35,12 @@ use stator_operation::ServiceInfo;
 use tracing_subscriber::EnvFilter;
 
 use self::around::{Around, Workers};
+use self::dev_certificate::DevCertificate;
 use self::signals::first_signal;
+use crate::ACCOUNT;
 use crate::admin;
 use crate::at_once::AtOnce;
+use crate::audit;
 use crate::cli::{Cli, Command, Dev, LogFormat};
 use crate::edge::Edge;
 use crate::greeting::{greeting, place};
@@ -49,9 +53,6 @@ use crate::{clock, config, console};
 const EXIT_START: u8 = 1;
 /// The command line asks for something that is refused (clap's own errors have this code too).
 const EXIT_USAGE: u8 = 2;
-
-/// The account that ARNs name: all zeros, as in DynamoDB Local.
-const ACCOUNT: &str = "000000000000";
 
 /// Why the process could not start.
 #[derive(Debug, thiserror::Error)]
@@ -69,6 +70,8 @@ enum StartError {
     Config(#[from] config::Error),
     #[error(transparent)]
     Manifests(#[from] manifests::Error),
+    #[error("cannot make the certificate of --tls")]
+    DevCertificate(#[source] io::Error),
     #[error("cannot set up metrics")]
     Metrics(#[from] prometheus::Error),
     #[error(transparent)]
@@ -99,6 +102,7 @@ impl StartError {
             Self::Bind { .. }
             | Self::Threads(_)
             | Self::Config(_)
+            | Self::DevCertificate(_)
             | Self::Manifests(_)
             | Self::Metrics(_)
             | Self::Throughput(_)
@@ -127,16 +131,16 @@ pub fn run(cli: Cli) -> ExitCode {
             println(concat!("stator-node ", env!("CARGO_PKG_VERSION")));
             ExitCode::SUCCESS
         }
-        Command::Dev(options) => end(options.log_format, || dev(&options)),
-        Command::Serve(options) => end(options.log_format, || member::serve(&options)),
+        Command::Dev(options) => end(options.log_format, false, || dev(&options)),
+        Command::Serve(options) => end(options.log_format, true, || member::serve(&options)),
         Command::Admin(options) => console::run(&options),
         Command::Recover(options) => console::recover::run(&options),
     }
 }
 
 /// Runs a node; says why if it does not start.
-fn end(format: LogFormat, run: impl FnOnce() -> Result<(), StartError>) -> ExitCode {
-    write_logs(format);
+fn end(format: LogFormat, audits: bool, run: impl FnOnce() -> Result<(), StartError>) -> ExitCode {
+    write_logs(format, audits);
     end_on_panic();
     match run() {
         Ok(()) => ExitCode::SUCCESS,
@@ -153,8 +157,9 @@ fn dev(options: &Dev) -> Result<(), StartError> {
         return Err(StartError::Exposed { option, address });
     }
     let mut manifests = Manifests::read(options.manifests.clone(), options.manifests_seed_only)?;
+    let tls = DevCertificate::of(options)?;
     if options.nodes > 1 {
-        return cluster::run(options, manifests, began);
+        return cluster::run(options, manifests, tls.as_ref(), began);
     }
     let admin = ("--admin-listen", options.admin_listen);
     let client = ("--listen", options.listen.address);
@@ -163,6 +168,7 @@ fn dev(options: &Dev) -> Result<(), StartError> {
     if options.listen.is_localhost {
         around.port.add_localhost();
     }
+    tls.iter().for_each(|tls| around.port.secure(&tls.certificate));
     let regions = cluster::region_port(options, 0)?;
     let workers = Workers::start(1)?;
     let (version, data) = (env!("CARGO_PKG_VERSION"), place(&options.storage()));
@@ -170,7 +176,7 @@ fn dev(options: &Dev) -> Result<(), StartError> {
     let service = ServiceInfo {
         region: options.region.clone(),
         account: ACCOUNT.to_owned(),
-        takes_encryption: true,
+        keys: stator_operation::TableKeys::Any,
     };
     cluster::check(&options.storage(), options.nodes)?;
     let start = node::Options {
@@ -197,7 +203,12 @@ fn dev(options: &Dev) -> Result<(), StartError> {
         tokio::spawn(async move { manifests.follow(&nodes).await });
         let signal = first_signal(&around.admin).map_err(StartError::Threads)?;
         let open = around.open(Duration::ZERO)?;
-        println(&greeting(&[(open.client, open.admin.address())], options, &tables));
+        println(&greeting(
+            &[(open.client, open.admin.address())],
+            options,
+            tls.as_ref().map(|it| &*it.authority),
+            &tables,
+        ));
         Ok(open.serve(edge, signal, async {}).await)
     });
     // Requests that were cut off go with it, and with them the last handles of the node.
@@ -237,10 +248,17 @@ impl std::fmt::Display for Chain<'_> {
     }
 }
 
-fn write_logs(format: LogFormat) {
+/// If it `audits`, nothing turns the audit log off. Else only `RUST_LOG` turns it on.
+fn write_logs(format: LogFormat, audits: bool) {
     // The engine logs every file that it opens at INFO; that is its own developers' concern.
-    let quiet = "info,fjall=warn,lsm_tree=warn";
-    let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_unset| EnvFilter::new(quiet));
+    let chosen =
+        std::env::var(EnvFilter::DEFAULT_ENV).ok().filter(|it| EnvFilter::try_new(it).is_ok());
+    let chosen = chosen.as_deref().unwrap_or("info,fjall=warn,lsm_tree=warn");
+    // Of two directives for one target, the later one counts.
+    let filter = EnvFilter::new(match audits {
+        true => format!("{chosen},{}=info", audit::TARGET),
+        false => format!("{}=off,{chosen}", audit::TARGET),
+    });
     let logs = tracing_subscriber::fmt().with_writer(io::stderr).with_env_filter(filter);
     // Fails only if there is a subscriber already, which then was set on purpose.
     let _ = match format {

@@ -143,7 +143,7 @@ impl Surroundings {
         let service = ServiceInfo {
             region: port.as_ref().map_or("local", |port| port.region).to_owned(),
             account: "000000000000".to_owned(),
-            takes_encryption: false,
+            keys: Default::default(),
         };
         let (shared, inner) = (Shared::default(), Mutex::new(inner));
         Arc::new(Self {

@@ -61,7 +61,7 @@ pub async fn answer(
         Request::DescribeTable(_)
         | Request::ListTables(_)
         | Request::Look(_)
-        | Request::BackupLook(_) => tables::look_at(here, request).await,
+        | Request::BackupLook(_) => tables::look_at(here, request, sent).await,
         Request::CreateTable(_)
         | Request::DeleteTable(_)
         | Request::Alter(_)

@@ -59,11 +59,7 @@ impl BackupSettings {
 
     /// The seconds of `retention`.
     pub fn retention_seconds(&self) -> Option<u32> {
-        let text = self.retention.as_deref()?;
-        match text.strip_suffix('d') {
-            Some(days) => days.parse::<u32>().ok()?.checked_mul(86_400),
-            None => stator_admin::seconds(text),
-        }
+        stator_admin::seconds_or_days(self.retention.as_deref()?)
     }
 }
 

@@ -16,7 +16,8 @@ use stator_admin::api::Throughput;
 use super::crd::{Column, Rule};
 use super::remote_cluster::REGION;
 use super::{
-    AutoGrow, Contact, FEWEST_NODES, NodeScaling, RegionService, SCALING_ACTIVE, ScaledPool,
+    Audit, AutoGrow, ClientService, ClientTls, Contact, Encryption, FEWEST_NODES, NodeScaling,
+    RegionService, SCALING_ACTIVE, ScaledPool,
 };
 use crate::quantity::compare;
 
@@ -76,6 +77,21 @@ pub struct NodePoolSpec {
     /// nodes, one after the other.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub region_service: Option<RegionService>,
+    /// TLS for clients. To add, change or remove it restarts the nodes, one after the other; a new certificate does not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_tls: Option<ClientTls>,
+    /// A way in from outside of Kubernetes, by the Service dynamodb-external. It needs clientTls.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_service: Option<ClientService>,
+    /// Encrypts the disks of the nodes. It cannot be added or removed; other keys restart the nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub encryption: Option<Encryption>,
+    /// Which requests about items the audit log has, beside all about tables. A change restarts the nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub audit: Option<Audit>,
+    /// If false, there is no Secret stator-access-key, whose key may do everything. True if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub default_access_key: Option<bool>,
     /// The image of nodes; the one that the operator is configured with if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]
@@ -130,6 +146,11 @@ impl NodePool {
     /// Its region, if that of the operator is `default`.
     pub fn region<'a>(&'a self, default: &'a str) -> &'a str {
         self.spec.region.as_deref().unwrap_or(default)
+    }
+
+    /// Whether clients may speak plain HTTP.
+    pub fn allows_plain(&self) -> bool {
+        self.spec.client_tls.as_ref().is_none_or(|tls| tls.allow_plain != Some(false))
     }
 
     /// Whether it asks for any kind of auto-scaling, or its status still shows some.
@@ -263,6 +284,12 @@ pub struct NodePoolStatus {
     /// The URL for clients in this Kubernetes cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub endpoint: Option<String>,
+    /// With clientTls: the URL with TLS for clients in this Kubernetes cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tls_endpoint: Option<String>,
+    /// With clientService: the URL for clients outside.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub external_endpoint: Option<String>,
     /// With regionService: the spec of the RemoteCluster that other regions need for this one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub remote_cluster: Option<Contact>,
@@ -351,6 +378,29 @@ pub(super) const RULES: &[Rule] = &[
                !has(self.spec.template.metadata.annotations) || \
                self.spec.template.metadata.annotations.all(k, !k.startsWith('stator.dev/'))",
         message: "annotations stator.dev/... are the operator's: leave them out",
+    },
+    Rule {
+        field: ".spec.clientService",
+        rule: "!has(self.spec.clientService) || has(self.spec.clientTls) && \
+               (self.spec.clientService.type == 'LoadBalancer' || has(self.spec.clientService.address))",
+        message: "clientService needs clientTls, and an address unless it has a load balancer",
+    },
+    Rule {
+        field: ".spec.clientTls",
+        rule: "!has(self.spec.clientTls) || !has(self.spec.clientTls.secretName) || !has(self.spec.clientTls.hosts)",
+        message: "hosts are for the certificate that the operator makes: put them into that of secretName",
+    },
+    Rule {
+        field: ".spec.encryption",
+        rule: "has(self.spec.encryption) == has(oldSelf.spec.encryption)",
+        message: "encryption cannot be added or removed: restore the tables into a new database",
+    },
+    Rule {
+        field: ".spec.encryption.keys",
+        rule: "!has(self.spec.encryption) || self.spec.encryption.keys.all(k, \
+               [has(k.secretName), has(k.vault), has(k.plugin)].exists_one(it, it) && \
+               self.spec.encryption.keys.exists_one(o, o.name == k.name))",
+        message: "each key has a name of its own, and exactly one of secretName, vault and plugin",
     },
     // Other regions know the replicas here by that name, so it must not follow a value of the chart.
     Rule {

@@ -91,6 +91,10 @@ pub enum Reason {
     WaitingForAddress,
     /// Other regions have to trust the next certificate authority before it signs.
     AuthorityNotCopied,
+    /// The nodes accept the key, or give sessions of the role.
+    KeyAccepted,
+    /// `expiresAt` has passed.
+    KeyExpired,
     /// All nodes of the pool serve.
     NodesReady,
     /// Nodes start or join.

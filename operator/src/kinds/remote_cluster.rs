@@ -11,7 +11,7 @@ use super::crd::{Column, Rule};
 
 /// The names of regions that can be names of objects, too.
 pub(super) const REGION: &str = r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
-const ADDRESS: &str = r"^[-._:A-Za-z0-9\[\]]+:[0-9]{1,5}$";
+pub(super) const ADDRESS: &str = r"^[-._:A-Za-z0-9\[\]]+:[0-9]{1,5}$";
 
 /// What status.remoteCluster of its NodePool says, and what it may do here.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, CustomResource)]

@@ -7,21 +7,24 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use kube::api::DeleteParams;
 use kube::{Api, ResourceExt};
 use stator_admin::api::{NewAccessKey, SecretKey};
 use stator_admin_client::Client;
 
 use super::notes::{self, Notes};
 use super::secrets::text;
+use crate::access_keys;
 use crate::context::Context;
 use crate::error::Error;
 use crate::kinds::NodePool;
 use crate::objects;
+use crate::objects::Settings;
 
 /// How long a key stays valid that is in no Secret any more. The documentation promises that.
 const AFTERLIFE: SignedDuration = SignedDuration::from_hours(24);
-/// The old key that this annotation of a pool names is revoked at once.
-const REVOKE: &str = "stator.dev/revoke-access-key";
+/// The old key that this annotation of a pool or an AccessKey names is revoked at once.
+pub(crate) const REVOKE: &str = "stator.dev/revoke-access-key";
 /// How the ids of generated keys begin. Only these are revoked.
 const PREFIX: &str = "STATOR";
 /// The length of AWS's ids.
@@ -30,31 +33,61 @@ const ID_CHARS: usize = 20;
 const SECRET_CHARS: usize = 40;
 
 /// An access key.
-pub(super) struct Key {
-    id: String,
-    secret: String,
+pub(crate) struct Key {
+    pub(crate) id: String,
+    pub(crate) secret: String,
 }
 
-/// The key of the namespace. It is generated if there is none.
-pub(super) async fn key(pool: &NodePool, namespace: &str, context: &Context) -> Result<Key, Error> {
-    let api: Api<Secret> = Api::namespaced(context.client.clone(), namespace);
-    let found = api.get_opt(objects::ACCESS_KEY).await?.and_then(|it| it.data).unwrap_or_default();
-    let found = text(&found, objects::ACCESS_KEY_ID).zip(text(&found, objects::SECRET_ACCESS_KEY));
-    let key = match found.filter(|(id, secret)| !id.is_empty() && !secret.is_empty()) {
-        Some((id, secret)) => Key { id, secret },
-        None => Key {
-            id: format!("{PREFIX}{}", random(ID_CHARS - PREFIX.len())?),
+impl Key {
+    /// A new one, whose id begins so.
+    pub(crate) fn generate(prefix: &str) -> Result<Self, Error> {
+        Ok(Self {
+            id: format!("{prefix}{}", random(ID_CHARS - prefix.len())?),
             secret: random(SECRET_CHARS)?,
-        },
+        })
+    }
+
+    /// That in a Secret, if there is one.
+    pub(crate) fn of(secret: &Secret) -> Option<Self> {
+        let field = |name| text(secret.data.as_ref()?, name).filter(|it| !it.is_empty());
+        Some(Self {
+            id: field(objects::ACCESS_KEY_ID)?,
+            secret: field(objects::SECRET_ACCESS_KEY)?,
+        })
+    }
+}
+
+/// The key of the namespace, unless the pool wants none. It is generated if there is none.
+pub(super) async fn key(
+    pool: &NodePool,
+    namespace: &str,
+    context: &Context,
+) -> Result<Option<Key>, Error> {
+    let api: Api<Secret> = Api::namespaced(context.client.clone(), namespace);
+    let found = api.get_opt(objects::ACCESS_KEY).await?;
+    if pool.spec.default_access_key == Some(false) {
+        if found.is_some() {
+            api.delete(objects::ACCESS_KEY, &DeleteParams::default()).await?;
+        }
+        return Ok(None);
+    }
+    let key = found.as_ref().and_then(Key::of).map_or_else(|| Key::generate(PREFIX), Ok)?;
+    let settings = Settings {
+        endpoint: &objects::endpoint(namespace, pool.allows_plain()),
+        region: pool.region(&context.region),
     };
-    let secret = objects::access_key(namespace, pool.region(&context.region), &key.id, &key.secret);
-    context.apply(namespace, &secret).await?;
-    Ok(key)
+    context
+        .apply(
+            namespace,
+            &objects::access_key(objects::ACCESS_KEY, (&key.id, &key.secret), &settings, None),
+        )
+        .await?;
+    Ok(Some(key))
 }
 
 /// Has the cluster accept this key, and old ones as long as they are valid.
 pub(super) async fn allow(
-    key: &Key,
+    key: Option<&Key>,
     pool: &NodePool,
     namespace: &str,
     cluster: &Client,
@@ -62,11 +95,20 @@ pub(super) async fn allow(
     context: &Context,
 ) -> Result<(), Error> {
     // Sent each time: the secret may have changed, and nodes report no secrets. If it is the same, nothing is written.
-    let secret = SecretKey(key.secret.clone());
-    cluster.put_access_key(&key.id, &NewAccessKey { secret }).await?;
+    if let Some(Key { id, secret }) = key {
+        cluster
+            .put_access_key(
+                id,
+                &NewAccessKey { secret: Some(SecretKey(secret.clone())), grant: None },
+            )
+            .await?;
+    }
     let known = cluster.access_keys().await?.access_keys;
-    let old =
-        known.into_iter().map(|it| it.id).filter(|id| id.starts_with(PREFIX) && *id != key.id);
+    access_keys::revoke_orphans(&known, namespace, cluster, context).await?;
+    let old = known
+        .into_iter()
+        .map(|it| it.id)
+        .filter(|id| id.starts_with(PREFIX) && key.is_none_or(|key| *id != key.id));
     let noted = notes.get(notes::OLD_KEYS).and_then(|text| serde_json::from_str(text).ok());
     let revoked = pool.annotations().get(REVOKE).map(String::as_str);
     let Old { good, ended } = sort(old, &noted.unwrap_or_default(), revoked, Timestamp::now());

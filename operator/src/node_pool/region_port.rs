@@ -70,11 +70,16 @@ fn address(wanted: &RegionService, namespace: &str, there: &Service) -> Option<S
     if wanted.type_ != ServiceType::LoadBalancer {
         return Some(format!("{REGIONS}.{namespace}.svc:{REGION_PORT}"));
     }
+    balancer(there, REGION_PORT)
+}
+
+/// HOST:PORT of the load balancer of a Service, if it has one yet.
+pub(super) fn balancer(there: &Service, port: u16) -> Option<String> {
     let ingress = there.status.as_ref()?.load_balancer.as_ref()?.ingress.as_ref()?.first()?;
     let host = ingress.hostname.as_ref().or(ingress.ip.as_ref())?;
     Some(match host.contains(':') {
-        true => format!("[{host}]:{REGION_PORT}"),
-        false => format!("{host}:{REGION_PORT}"),
+        true => format!("[{host}]:{port}"),
+        false => format!("{host}:{port}"),
     })
 }
 

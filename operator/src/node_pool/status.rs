@@ -30,7 +30,7 @@ pub(super) fn describe(
     status: &mut NodePoolStatus,
     identity: &Identity,
     observed: &Observed,
-    namespace: &str,
+    endpoint: String,
 ) {
     let count = |pods: usize| i32::try_from(pods).unwrap_or(i32::MAX);
     status.cluster = Some(identity.id.clone());
@@ -42,5 +42,5 @@ pub(super) fn describe(
     let smallest = sizes.min_by(|one, other| compare(one, other).unwrap_or(Ordering::Equal));
     status.storage_size = smallest.cloned().or_else(|| status.storage_size.take());
     status.selector = Some(objects::selector_text());
-    status.endpoint = Some(objects::endpoint(namespace));
+    status.endpoint = Some(endpoint);
 }

@@ -1,4 +1,4 @@
-//! Objects that a cluster has once: its identity, its keys, and its network.
+//! Objects that a cluster has once: its identity, its authority, and its network.
 
 use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service, ServiceAccount};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
@@ -6,37 +6,26 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use serde_json::{Value, json};
 
 use super::{Frame, Object, encoded, selector};
+use super::{clients, encryption};
 use crate::authority::Authority;
 use crate::identity::{self, Identity};
 
 /// The Service for clients.
-const CLIENTS: &str = "dynamodb";
+pub(super) const CLIENTS: &str = "dynamodb";
 /// Another name of the same, for clients with one endpoint for each API.
-const STREAMS: &str = "dynamodb-streams";
+pub(super) const STREAMS: &str = "dynamodb-streams";
 /// The Service that gives each node a host name. Other objects for all nodes have the same name.
 pub(crate) const NODES: &str = "stator-nodes";
 /// The NetworkPolicy that lets nodes reach each other if another policy limits outgoing connections.
 pub(crate) const EGRESS: &str = "stator-nodes-egress";
 /// The Secret with the key of the authority.
 pub(crate) const AUTHORITY: &str = "stator-ca";
-/// The Secret with the access key, to start applications with.
-pub(crate) const ACCESS_KEY: &str = "stator-access-key";
-/// The field of that Secret with the id of the key.
-pub(crate) const ACCESS_KEY_ID: &str = "AWS_ACCESS_KEY_ID";
-/// The field of that Secret with the key's secret.
-pub(crate) const SECRET_ACCESS_KEY: &str = "AWS_SECRET_ACCESS_KEY";
-
 /// The port for clients.
 pub(crate) const CLIENT_PORT: u16 = 8000;
 /// The port for other nodes.
 pub(super) const PEER_PORT: u16 = 7000;
 /// The port of the admin API.
 pub(crate) const ADMIN_PORT: u16 = 9000;
-
-/// The URL for clients of the cluster of a namespace.
-pub(crate) fn endpoint(namespace: &str) -> String {
-    format!("http://{CLIENTS}.{namespace}.svc:{CLIENT_PORT}")
-}
 
 /// The identity of the cluster, which never changes.
 pub(crate) fn identity(identity: &Identity) -> Object {
@@ -49,22 +38,6 @@ pub(crate) fn authority(authority: &Authority, annotations: Value) -> Object {
     let metadata = json!({"annotations": annotations});
     let fields = json!({"metadata": metadata, "type": "Opaque", "data": encoded(files)});
     Object::new::<Secret>(AUTHORITY, fields)
-}
-
-/// An access key with all settings that an AWS SDK needs, for `envFrom`.
-pub(crate) fn access_key(namespace: &str, region: &str, id: &str, secret: &str) -> Object {
-    let endpoint = endpoint(namespace);
-    let variables = [
-        (ACCESS_KEY_ID, id),
-        (SECRET_ACCESS_KEY, secret),
-        ("AWS_ENDPOINT_URL_DYNAMODB", &endpoint),
-        // For the SDKs this is another service. It has the same endpoint.
-        ("AWS_ENDPOINT_URL_DYNAMODB_STREAMS", &endpoint),
-        ("AWS_REGION", region),
-        // boto3 and version 1 of the AWS CLI read this variable instead.
-        ("AWS_DEFAULT_REGION", region),
-    ];
-    Object::new::<Secret>(ACCESS_KEY, json!({"type": "Opaque", "data": encoded(variables)}))
 }
 
 /// Lets one of so many nodes be down at any time, because one of three replicas may be.
@@ -85,13 +58,20 @@ pub(crate) fn network(frame: Frame<'_>) -> Vec<Object> {
     let nodes = selector(None);
     let port = |name: &str, port: u16| json!({"name": name, "protocol": "TCP", "port": port, "targetPort": name});
     let peers = json!({"podSelector": {"matchLabels": nodes}});
+    let of_clients = clients::ports(frame.pool);
+    let ports: Vec<Value> = of_clients.iter().map(|(name, number)| port(name, *number)).collect();
+    let of_nodes =
+        [ports.clone(), vec![port("peer", PEER_PORT), port("admin", ADMIN_PORT)]].concat();
     let clients = |name: &str| {
-        let ports = [port("dynamodb", CLIENT_PORT)];
         let spec = json!({"type": "ClusterIP", "selector": nodes, "ports": ports});
         Object::owned::<Service>(frame, name, json!({"spec": spec}))
     };
     // Other regions are anywhere, and prove their clusters by certificates.
-    let open = ["dynamodb", "admin"].into_iter().chain(frame.has_region_port.then_some("regions"));
+    let open = of_clients
+        .iter()
+        .map(|(name, _)| *name)
+        .chain(["admin"])
+        .chain(frame.has_region_port.then_some("regions"));
     let open: Vec<Value> = open.map(|port| json!({"protocol": "TCP", "port": port})).collect();
     vec![
         clients(CLIENTS),
@@ -105,9 +85,7 @@ pub(crate) fn network(frame: Frame<'_>) -> Vec<Object> {
                 "clusterIP": "None",
                 "publishNotReadyAddresses": true,
                 "selector": nodes,
-                "ports": [
-                    port("dynamodb", CLIENT_PORT), port("peer", PEER_PORT), port("admin", ADMIN_PORT),
-                ],
+                "ports": of_nodes,
             }}),
         ),
         // Prometheus may run anywhere. Without a certificate the admin port answers only probes and requests for metrics.
@@ -137,10 +115,13 @@ pub(crate) fn egress(frame: Frame<'_>) -> Object {
     // The pods of OpenShift's DNS listen on port 5353.
     let names = [("UDP", 53), ("TCP", 53), ("UDP", 5353), ("TCP", 5353)]
         .map(|(protocol, port)| json!({"protocol": protocol, "port": port}));
+    let mut rules =
+        vec![json!({"to": [{"podSelector": {"matchLabels": nodes}}]}), json!({"ports": names})];
+    rules.extend(encryption::egress(frame));
     let spec = json!({
         "podSelector": {"matchLabels": nodes},
         "policyTypes": ["Egress"],
-        "egress": [{"to": [{"podSelector": {"matchLabels": nodes}}]}, {"ports": names}],
+        "egress": rules,
     });
     Object::owned::<NetworkPolicy>(frame, EGRESS, json!({"spec": spec}))
 }

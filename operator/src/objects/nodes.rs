@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::cluster::{ADMIN_PORT, CLIENT_PORT, NODES, PEER_PORT};
+use super::{CLIENT_CERTIFICATE, TLS_PORT, clients, encryption, without_nulls};
 use super::{Frame, Object, Platform, REGION_PORT, encoded, host, merge, selector};
 use crate::authority::Leaf;
 use crate::kinds::GROUP;
@@ -18,6 +19,8 @@ use crate::layout::Set;
 /// The annotation with the day on which the certificates in a Secret are renewed.
 pub(crate) const RENEW: &str = "stator.dev/renew";
 
+/// Where nodes find the certificate for clients.
+const CLIENT_TLS: &str = "/etc/stator/client-tls";
 /// The user of the image.
 const USER: i64 = 65532;
 /// How long a node may take to stop: it hands its partitions over to other leaders, and completes its requests.
@@ -33,21 +36,36 @@ fn node_yaml(frame: Frame<'_>, set: &Set, region: &str, initial: &[String]) -> S
     let host = host("${POD_NAME}", namespace);
     let regions = frame.has_region_port.then(|| format!(r#", regions: "0.0.0.0:{REGION_PORT}""#));
     let regions = regions.unwrap_or_default();
+    let client = if frame.pool.allows_plain() { CLIENT_PORT } else { TLS_PORT };
+    let tls = frame.pool.spec.client_tls.as_ref().map(|_| {
+        let listen = (client != TLS_PORT).then(|| format!("0.0.0.0:{TLS_PORT}"));
+        json!({"certificate": format!("{CLIENT_TLS}/tls.crt"), "key": format!("{CLIENT_TLS}/tls.key"), "listen": listen})
+    });
+    let audit = frame.pool.spec.audit.as_ref().map(|audit| json!(audit));
+    // JSON is YAML.
+    let line = |(field, value): (&str, Option<Value>)| {
+        Some(format!("{field}: {}\n", without_nulls(value?)))
+    };
+    let more: String =
+        [("clientTls", tls), ("encryption", encryption::config(frame)), ("audit", audit)]
+            .into_iter()
+            .filter_map(line)
+            .collect();
     format!(
         r#"cluster:
   id: "{id}"
   initialNodes: [{initial}]
 node: {{name: "${{POD_NAME}}", zone: "{zone}", pool: "{pool}"}}
 data: /var/lib/stator
-listen: {{client: "0.0.0.0:{CLIENT_PORT}", peer: "0.0.0.0:{PEER_PORT}", admin: "0.0.0.0:{ADMIN_PORT}"{regions}}}
-advertise: {{client: "{host}:{CLIENT_PORT}", peer: "{host}:{PEER_PORT}"}}
+listen: {{client: "0.0.0.0:{client}", peer: "0.0.0.0:{PEER_PORT}", admin: "0.0.0.0:{ADMIN_PORT}"{regions}}}
+advertise: {{client: "{host}:{client}", peer: "{host}:{PEER_PORT}"}}
 seeds: ["{NODES}.{namespace}.svc:{PEER_PORT}"]
 tls:
   certificate: "/etc/stator/tls/${{POD_NAME}}.crt"
   key: "/etc/stator/tls/${{POD_NAME}}.key"
   authority: /etc/stator/tls/ca.crt
 region: {region}
-"#
+{more}"#
     )
 }
 
@@ -113,16 +131,15 @@ pub(crate) fn stateful_set(
             "labelSelector": {"matchLabels": selector(None)},
         }],
         "containers": [container(frame, image)],
-        "volumes": [
-            {"name": "config", "configMap": {"name": set.name}},
-            {"name": "certificates", "secret": {"secretName": set.name, "defaultMode": 0o440}},
-        ],
+        "volumes": volumes(frame, set),
     });
     let mut hosts = spec.node_selector.clone().unwrap_or_default();
     if let Some(zone) = &set.zone {
         hosts.insert("topology.kubernetes.io/zone".to_owned(), zone.clone());
     }
+    let plugins = encryption::plugins(frame, &restricted());
     let optional = [
+        ("initContainers", (!plugins.is_empty()).then(|| json!(plugins))),
         ("nodeSelector", (!hosts.is_empty()).then(|| json!(hosts))),
         ("tolerations", spec.tolerations.as_ref().map(|it| json!(it))),
         ("priorityClassName", spec.priority_class_name.as_ref().map(|it| json!(it))),
@@ -161,8 +178,40 @@ pub(crate) fn stateful_set(
     Object::owned::<StatefulSet>(frame, &set.name, fields)
 }
 
+fn volumes(frame: Frame<'_>, set: &Set) -> Vec<Value> {
+    let secret = |name: &str, secret: &str| json!({"name": name, "secret": {"secretName": secret, "defaultMode": 0o440}});
+    let mut all = vec![
+        json!({"name": "config", "configMap": {"name": set.name}}),
+        secret("certificates", &set.name),
+    ];
+    let tls = frame.pool.spec.client_tls.as_ref();
+    all.extend(
+        tls.map(|tls| {
+            secret("client-tls", tls.secret_name.as_deref().unwrap_or(CLIENT_CERTIFICATE))
+        }),
+    );
+    all.extend(encryption::volumes(frame));
+    all
+}
+
+/// What the Pod Security Standard `restricted` asks of a container, and more.
+fn restricted() -> Value {
+    json!({"allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true, "capabilities": {"drop": ["ALL"]}})
+}
+
 fn container(frame: Frame<'_>, image: &str) -> Value {
-    let mut ports = vec![("dynamodb", CLIENT_PORT), ("peer", PEER_PORT), ("admin", ADMIN_PORT)];
+    let mut mounts = vec![
+        json!({"name": "data", "mountPath": "/var/lib/stator"}),
+        json!({"name": "config", "mountPath": "/etc/stator/node.yaml", "subPath": "node.yaml", "readOnly": true}),
+        json!({"name": "certificates", "mountPath": "/etc/stator/tls", "readOnly": true}),
+    ];
+    let tls = frame.pool.spec.client_tls.as_ref();
+    mounts.extend(
+        tls.map(|_| json!({"name": "client-tls", "mountPath": CLIENT_TLS, "readOnly": true})),
+    );
+    mounts.extend(encryption::mounts(frame));
+    let mut ports = clients::ports(frame.pool);
+    ports.extend([("peer", PEER_PORT), ("admin", ADMIN_PORT)]);
     ports.extend(frame.has_region_port.then_some(("regions", REGION_PORT)));
     let port = |(name, port)| json!({"name": name, "protocol": "TCP", "containerPort": port});
     let ports: Vec<Value> = ports.into_iter().map(port).collect();
@@ -186,16 +235,8 @@ fn container(frame: Frame<'_>, image: &str) -> Value {
         "startupProbe": probe("/healthz", 2, START_SECONDS / 2),
         "livenessProbe": probe("/healthz", 10, 6),
         "readinessProbe": probe("/readyz", 2, 2),
-        "securityContext": {
-            "allowPrivilegeEscalation": false,
-            "readOnlyRootFilesystem": true,
-            "capabilities": {"drop": ["ALL"]},
-        },
-        "volumeMounts": [
-            {"name": "data", "mountPath": "/var/lib/stator"},
-            {"name": "config", "mountPath": "/etc/stator/node.yaml", "subPath": "node.yaml", "readOnly": true},
-            {"name": "certificates", "mountPath": "/etc/stator/tls", "readOnly": true},
-        ],
+        "securityContext": restricted(),
+        "volumeMounts": mounts,
     });
     if let Some(resources) = &frame.pool.spec.resources {
         merge(&mut container, json!({"resources": resources}));

@@ -6,7 +6,7 @@ use kube::{Resource, ResourceExt};
 use serde_json::json;
 
 use super::store::behind_service;
-use super::{FURTHER_EGRESS, Frame, Object, merge, selector};
+use super::{FURTHER_EGRESS, Frame, Object, selector, without_nulls};
 use crate::kinds::{RegionService, RemoteCluster};
 
 /// The Service for other regions.
@@ -16,20 +16,14 @@ pub(crate) const REGION_PORT: u16 = 7100;
 
 /// The Service for other regions. Any node that serves answers them.
 pub(crate) fn region_service(frame: Frame<'_>, wanted: &RegionService) -> Object {
-    let mut port =
-        json!({"name": "regions", "protocol": "TCP", "port": REGION_PORT, "targetPort": "regions"});
-    if let Some(number) = wanted.node_port {
-        merge(&mut port, json!({"nodePort": number}));
-    }
-    let mut fields =
-        json!({"spec": {"type": wanted.type_, "selector": selector(None), "ports": [port]}});
-    if let Some(ranges) = &wanted.load_balancer_source_ranges {
-        merge(&mut fields, json!({"spec": {"loadBalancerSourceRanges": ranges}}));
-    }
-    if let Some(annotations) = &wanted.annotations {
-        merge(&mut fields, json!({"metadata": {"annotations": annotations}}));
-    }
-    Object::owned::<Service>(frame, REGIONS, fields)
+    let RegionService { type_, node_port, load_balancer_source_ranges, annotations, .. } = wanted;
+    let port = json!({"name": "regions", "protocol": "TCP", "port": REGION_PORT, "targetPort": "regions", "nodePort": node_port});
+    let spec = json!({"type": type_, "selector": selector(None), "ports": [port], "loadBalancerSourceRanges": load_balancer_source_ranges});
+    Object::owned::<Service>(
+        frame,
+        REGIONS,
+        without_nulls(json!({"metadata": {"annotations": annotations}, "spec": spec})),
+    )
 }
 
 /// The policy for a remote cluster. It is deleted with that. A policy cannot name hosts, so it allows the port to all addresses.

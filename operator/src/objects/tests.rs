@@ -43,7 +43,7 @@ fn objects() -> Vec<Object> {
         egress(frame),
         identity(&cluster),
         authority(&ca, json!({})),
-        access_key("shop", "us-east-1", "id", "secret"),
+        key("us-east-1", "secret"),
         config(frame, set, "us-east-1"),
         certificates(frame, set, ca.certificate(), &leaves, today),
         stateful_set(frame, set, (1, "1024Mi"), "stator.dev/node:1", "us-east-1"),
@@ -88,10 +88,14 @@ fn quantities_are_the_same_however_they_are_spelled() {
     assert_eq!(object.compare(&there), Sent::Same);
 }
 
+fn key(region: &str, secret: &str) -> Object {
+    let settings = Settings { endpoint: &endpoint("shop", true), region };
+    access_key(ACCESS_KEY, ("id", secret), &settings, None)
+}
+
 #[test]
 fn no_annotation_depends_on_a_secret() {
     let hash = |key: &Object| key.value.pointer("/metadata/annotations").cloned();
-    let key = |region: &str, secret: &str| access_key("shop", region, "id", secret);
     assert_eq!(hash(&key("us-east-1", "one")), hash(&key("us-east-1", "other")));
     assert_ne!(hash(&key("us-east-1", "one")), hash(&key("eu-west-1", "one")));
 }

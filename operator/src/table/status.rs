@@ -1,11 +1,9 @@
 //! The status of a `Table` object: what it says of the table, and whether the nodes have accepted the object.
 
-use kube::ResourceExt;
 use stator_admin::api;
 
 use crate::backups::number;
 use crate::kinds::{IndexStatus, Partitions, Reason, Table, TableObjectStatus};
-use crate::objects;
 
 /// Whether the nodes have accepted the object as it is now.
 pub(super) fn is_accepted(object: &Table) -> bool {
@@ -48,5 +46,4 @@ pub(super) fn describe(there: &api::Table, object: &Table, status: &mut TableObj
         without_leader: number(there.without_leader),
     });
     status.global_secondary_indexes = there.indexes.iter().map(index).collect();
-    status.endpoint = Some(objects::endpoint(&object.namespace().unwrap_or_default()));
 }

@@ -21,6 +21,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::NodesReady
         | Reason::StoreReady
         | Reason::BackupAvailable
+        | Reason::KeyAccepted
         | Reason::RemoteReached
         | Reason::ThisCluster
         | Reason::Replicating
@@ -55,6 +56,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::ReplicaUnreachable
         | Reason::Failing => (Phase::Reconciling, WAIT),
         Reason::InvalidSpec
+        | Reason::KeyExpired
         | Reason::Refused
         | Reason::DeletionProtected
         | Reason::Abandoned

@@ -159,6 +159,7 @@ impl Namespace {
             "BackupSchedule",
             "RemoteCluster",
             "GlobalTable",
+            "AccessKey",
         ] {
             for object in self.ours(kind).list(&ListParams::default()).await.into_iter().flatten() {
                 let status = object.data.get("status");

@@ -1,5 +1,6 @@
 //! The access keys that a cluster accepts at its client ports.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -17,14 +18,59 @@ pub struct AccessKeys {
 pub struct AccessKey {
     /// What clients call `AWS_ACCESS_KEY_ID`.
     pub id: String,
+    /// Absent for a key that may do everything for ever.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub grant: Option<Grant>,
 }
 
-/// A key that is to be accepted from now on. With an id that there is already, its secret is another one.
+/// A key that is to be accepted from now on. If there is one with its id, what is absent stays as it is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct NewAccessKey {
-    /// What clients call `AWS_SECRET_ACCESS_KEY`.
-    pub secret: SecretKey,
+    /// What clients call `AWS_SECRET_ACCESS_KEY`. A new role gets a random one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secret: Option<SecretKey>,
+    /// Who holds it, and what for. A new key without it may do everything for ever.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub grant: Option<Grant>,
+}
+
+/// The feature level from which keys have a [`Grant`], and tables resource policies.
+pub const POLICIES_LEVEL: u32 = 11;
+
+/// What an access key stands for.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+pub struct Grant {
+    /// The name of the user or the role; the id of the key if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// Its identity policy, in JSON. It may do everything if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub policy: Option<String>,
+    /// What policies know as `aws:PrincipalTag`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub tags: BTreeMap<String, String>,
+    /// From when on it is not accepted, in Unix milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires: Option<u64>,
+    /// Makes it a role, which gives temporary credentials for these tokens.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trust: Option<Trust>,
+}
+
+/// Tokens of an OpenID Connect provider.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Trust {
+    /// Their `iss`.
+    pub issuer: String,
+    /// One of their `aud`.
+    pub audience: String,
+    /// Their `sub` is one of these.
+    pub subjects: Vec<String>,
+    /// The public keys of the provider, as a JSON Web Key Set.
+    pub keys: String,
 }
 
 /// A secret. It is written as JSON, and nowhere else: not into a log, and not into an error.

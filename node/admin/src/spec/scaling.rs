@@ -88,6 +88,14 @@ pub fn seconds(text: &str) -> Option<u32> {
     })
 }
 
+/// The same, or days such as `30d`.
+pub fn seconds_or_days(text: &str) -> Option<u32> {
+    match text.strip_suffix('d') {
+        Some(days) => days.parse::<u32>().ok()?.checked_mul(86_400),
+        None => seconds(text),
+    }
+}
+
 impl TableSpec {
     /// The targets of the table and its indexes.
     pub(super) fn targets(&self, violations: &mut Violations) -> scaling::AutoScaling {

@@ -17,4 +17,4 @@ spec:
   keySchema:
   - {attributeName: pk, keyType: HASH}
   billingMode: PAY_PER_REQUEST
-  resourcePolicy: "{}"
+  kinesisStreamSpecification: {}

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::access_key::ACCESS_KEYS;
-use crate::{AccessKeyCommand, Catalog, Change, Decision, FeatureLevel, Outcome, Refusal};
+use crate::{AccessKeyCommand, Catalog, Change, Decision, FeatureLevel, Grant, Outcome, Refusal};
 
 impl Catalog {
     pub(super) fn decide_access_key(
@@ -15,6 +15,11 @@ impl Catalog {
         let change = match command {
             AccessKeyCommand::Put(_) if level < needed => {
                 return Err(Refusal::LevelTooLow { level, needed });
+            }
+            AccessKeyCommand::Put(key)
+                if key.grant != Grant::default() && level < FeatureLevel::POLICIES =>
+            {
+                return Err(Refusal::LevelTooLow { level, needed: FeatureLevel::POLICIES });
             }
             AccessKeyCommand::Put(key) => match self.access_key(key.id.as_str()) {
                 Some(known) if known == key => None,
@@ -42,7 +47,7 @@ mod tests {
     fn put(number: usize, secret: &str) -> AccessKeyCommand {
         let (id, secret) =
             (AccessKeyId::new(format!("access-key-{number:05}")), Secret::new(secret));
-        AccessKeyCommand::Put(Arc::new(AccessKey { id: id.unwrap(), secret: secret.unwrap() }))
+        AccessKeyCommand::Put(Arc::new(AccessKey::new(id.unwrap(), secret.unwrap())))
     }
 
     /// How many changes it comes to.

@@ -1,8 +1,8 @@
 //! What an update makes of a table.
 
 use stator_model::{
-    Billing, BillingUpdate, CapUpdate, OnDemandCaps, OnDemandUpdate, SettingsUpdate, Stream,
-    StreamUpdate, TableDescription, TableSettings, TableStatus, TableUpdate, UnitChanges,
+    Attachment, Billing, BillingUpdate, CapUpdate, OnDemandCaps, OnDemandUpdate, SettingsUpdate,
+    Stream, StreamUpdate, TableDescription, TableSettings, TableStatus, TableUpdate, UnitChanges,
     UnixMillis, WarmUpdate, Warmth,
 };
 
@@ -45,6 +45,14 @@ pub(super) fn updated(
         updated.version = table.version.next();
         updated.time_to_live = Some(changed);
     }
+    if let Some(update) = &update.policy {
+        updated.settings.policies.update(update, now)?;
+    }
+    // The policy of a stream goes with it.
+    updated.settings.policies.0.retain(|attachment, _| match attachment {
+        Attachment::Table => true,
+        Attachment::Stream(enabled) => updated.streams.iter().any(|it| it.enabled == *enabled),
+    });
     Ok(updated)
 }
 

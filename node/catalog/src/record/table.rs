@@ -147,7 +147,7 @@ fn table(id: TableId, message: Table) -> Result<TableDescription, Error> {
     let partition = message.partition_key.and_then(parts::KeyAttribute::attribute);
     let partition = partition.ok_or(invalid("partition key"))?;
     let settings = settings::settings(message.settings.unwrap_or_default());
-    let settings = settings.ok_or(invalid("class"))?;
+    let settings = settings.ok_or(invalid("settings"))?;
     let hash_secret = HashSecret::from_bytes(array(KIND, "hash secret", &message.hash_secret)?);
     let streams: Option<Vec<Stream>> =
         message.streams.into_iter().map(parts::Stream::stream).collect();

@@ -126,6 +126,7 @@ pub(super) fn refused(refusal: &Refusal) -> Failure {
         | Refusal::UnitsUnchanged { .. }
         | Refusal::DecreasesSpent { .. }
         | Refusal::NotOnDemand { .. }
+        | Refusal::Policy(_)
         | Refusal::Settings(_)
         | Refusal::Index(_)
         | Refusal::WarmLowered { .. }

@@ -46,7 +46,17 @@ impl fmt::Display for Order {
             }
             Self::ReleaseTable(name, release) => write!(f, "table {name:?}: {release:?}"),
             Self::ScaleTable(name, units) => write!(f, "table {name:?}: {units:?}"),
-            Self::PutAccessKey(id, _) => write!(f, "access key {id:?} is to be accepted"),
+            Self::PutAccessKey(id, NewAccessKey { grant: None, .. }) => {
+                write!(f, "access key {id:?} is to be accepted")
+            }
+            Self::PutAccessKey(id, NewAccessKey { grant: Some(grant), .. }) => {
+                let (name, policy) = (grant.name.as_ref().unwrap_or(id), grant.policy.as_deref());
+                write!(
+                    f,
+                    "access key {id:?} is to be accepted as {name:?}, for {}",
+                    policy.unwrap_or("everything")
+                )
+            }
             Self::DeleteAccessKey(id) => write!(f, "access key {id:?} is to be accepted no more"),
             Self::Backups(order) => order.fmt(f),
             Self::Regions(order) => order.fmt(f),
@@ -59,17 +69,6 @@ impl fmt::Display for Order {
 }
 
 impl Order {
-    /// Whether operators give it again and again, so that it is not worth a line of the log.
-    pub const fn is_repeated(&self) -> bool {
-        matches!(
-            self,
-            Self::DeclareTable(..)
-                | Self::ReleaseTable(..)
-                | Self::Backups(ArchiveOrder::PutStore(..))
-                | Self::Regions(RegionOrder::PutRemote(..) | RegionOrder::DeclareReplicas(..))
-        )
-    }
-
     /// The bytes that are sent.
     pub fn encode(&self) -> Bytes {
         // Has no map, and so nothing that JSON cannot say. If it were empty: an order that is not understood.
@@ -99,7 +98,7 @@ mod tests {
         let declared =
             r#"{"object":"a/b","adopt":true,"spec":{"attributeDefinitions":[],"keySchema":[]}}"#;
         let table: DeclareTable = serde_json::from_str(declared).expect("is read");
-        let new = NewAccessKey { secret: SecretKey("s".to_owned()) };
+        let new = NewAccessKey { secret: Some(SecretKey("s".to_owned())), grant: None };
         for (order, text) in [
             (
                 Order::Command(Command::Lead(Lead { partition, to })),
@@ -128,7 +127,7 @@ mod tests {
 
     #[test]
     fn no_log_has_a_secret() {
-        let new = NewAccessKey { secret: SecretKey("a secret word".to_owned()) };
+        let new = NewAccessKey { secret: Some(SecretKey("a secret word".to_owned())), grant: None };
         let order = Order::PutAccessKey("k".to_owned(), new);
         assert!(!format!("{order} {order:?}").contains("a secret word"));
         let store = r#"{"spec": {"uri": ""}, "credentials": {"A": "a secret word"}, "keyRing": {"1": "a secret word"}}"#;

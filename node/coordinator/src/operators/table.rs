@@ -5,7 +5,7 @@ use std::num::NonZeroU32;
 use stator_admin::DeclaredTable;
 use stator_admin::api::{DeclareTable, Failure, Fate, Reason, ReleaseTable};
 use stator_catalog::{Catalog, Claim, Command, Refusal};
-use stator_model::{DEFAULT_STORE, Encryption, TableOwner, TableStatus};
+use stator_model::{DEFAULT_STORE, TableOwner, TableStatus};
 
 use super::archive::invalid;
 use super::{TableOrder, refused, stores};
@@ -28,10 +28,8 @@ pub(super) fn plan(
     };
     let wanted = declared.validate(name).map_err(invalid)?;
     let encryption = &wanted.definition.settings.encryption;
-    if *encryption != Encryption::Default && !here.service().takes_encryption {
-        let message = "spec.sseSpecification: a cluster does not encrypt tables yet: take it out";
-        return Err(Failure::new(Reason::BadRequest, message));
-    }
+    let refused = |why| Failure::new(Reason::BadRequest, format!("spec.sseSpecification: {why}"));
+    here.service().keys.check(encryption).map_err(refused)?;
     if wanted.definition.settings.recovery.is_some() {
         stores::open(here, DEFAULT_STORE)?;
     }

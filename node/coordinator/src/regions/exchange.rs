@@ -26,6 +26,7 @@ pub(super) fn record(here: &impl Environment, table: &TableDescription) -> Bytes
     let mut table =
         TableDescription { hash_secret: HashSecret::from_bytes([0; 16]), ..table.clone() };
     table.settings.tags = Tags::default();
+    table.settings.policies.0.clear();
     let partitions = u32::try_from(partitions).unwrap_or(u32::MAX);
     encode_about(&table, TableSize { partitions, ..TableSize::default() })
 }

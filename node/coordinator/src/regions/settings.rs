@@ -5,13 +5,14 @@ use stator_model::{
     TableUpdate,
 };
 use stator_operation::ServiceInfo;
+use stator_operation::TableKeys;
 
 /// What a new replica of a table is. Tags, recovery and protection are each region's own.
 pub(super) fn of_replica(source: &TableDescription, service: &ServiceInfo) -> TableDefinition {
     let TableSettings { class, on_demand, max_partition_bytes, auto_scaling, encryption, .. } =
         source.settings.clone();
     let encryption = match encryption {
-        Encryption::Kms { .. } if service.takes_encryption => Encryption::Kms { key: None },
+        Encryption::Kms { .. } if service.keys != TableKeys::None => Encryption::Kms { key: None },
         Encryption::Kms { .. } | Encryption::Default => Encryption::Default,
     };
     let settings = TableSettings {

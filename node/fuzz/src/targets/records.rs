@@ -126,7 +126,7 @@ pub(crate) fn catalog_seeds() -> Vec<Vec<u8>> {
 fn access_key() -> Option<Command> {
     let id = AccessKeyId::new("shop-application").ok()?;
     let secret = Secret::new("sixteen-letters!").ok()?;
-    Some(Command::AccessKey(AccessKeyCommand::Put(Arc::new(AccessKey { id, secret }))))
+    Some(Command::AccessKey(AccessKeyCommand::Put(Arc::new(AccessKey::new(id, secret)))))
 }
 
 fn tables() -> impl Iterator<Item = Command> {
@@ -137,7 +137,7 @@ fn tables() -> impl Iterator<Item = Command> {
     let service = ServiceInfo {
         region: "region".to_owned(),
         account: "000000000000".to_owned(),
-        takes_encryption: false,
+        keys: Default::default(),
     };
     (1_u8..).zip(bodies).filter_map(move |(number, body)| {
         match Request::parse(Operation::CreateTable, body) {

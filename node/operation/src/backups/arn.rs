@@ -27,7 +27,7 @@ impl ServiceInfo {
 
 /// A backup as a request names it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct BackupReference {
+pub(crate) struct BackupReference {
     given: Arc<str>,
     id: BackupId,
 }
@@ -59,7 +59,7 @@ impl BackupReference {
     }
 
     /// What the request said; errors echo it.
-    pub(super) fn given(&self) -> &str {
+    pub(crate) fn given(&self) -> &str {
         &self.given
     }
 

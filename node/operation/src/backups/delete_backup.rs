@@ -13,7 +13,7 @@ use crate::{Reply, ServiceInfo, refusal};
 /// A DeleteBackup request, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    backup: BackupReference,
+    pub(crate) backup: BackupReference,
 }
 
 impl Named for Input {

@@ -11,7 +11,7 @@ use crate::{Reply, ServiceInfo};
 /// A DescribeBackup request, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    backup: BackupReference,
+    pub(crate) backup: BackupReference,
 }
 
 impl Named for Input {

@@ -16,7 +16,7 @@ use crate::{Reply, ServiceInfo, TableReference};
 /// A DescribeContinuousBackups request, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    table: TableReference,
+    pub(crate) table: TableReference,
 }
 
 impl Named for Input {

@@ -117,9 +117,7 @@ impl Overrides {
         source: &TableDescription,
         service: &ServiceInfo,
     ) -> Result<TableDefinition, ApiError> {
-        if matches!(self.encryption, Some(Encryption::Kms { .. })) && !service.takes_encryption {
-            none_refused(self.operation, &["SSESpecificationOverride"])?;
-        }
+        service.keys.allow(self.encryption.as_ref())?;
         let mode = self.mode.unwrap_or(match source.billing {
             Billing::Provisioned { .. } => BillingMode::Provisioned,
             Billing::PayPerRequest => BillingMode::PayPerRequest,

@@ -24,14 +24,14 @@ use crate::{DescribedTable, Reply, ServiceInfo, TableReference, refusal};
 /// A request to restore, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    pub(super) source: SourceReference,
+    pub(crate) source: SourceReference,
     pub(super) target: String,
     pub(super) overrides: Overrides,
 }
 
 /// What is restored, as a request names it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum SourceReference {
+pub(crate) enum SourceReference {
     Backup(BackupReference),
     /// A table at a moment; `None` for the latest.
     PointInTime(TableReference, Option<UnixMillis>),

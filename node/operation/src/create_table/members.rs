@@ -12,12 +12,8 @@ use crate::settings::SettingsMembers;
 use crate::tags::Tag;
 
 /// Parameters of the API that do not work here yet, whatever they say.
-const NOT_YET: &[&str] = &[
-    "GlobalTableSettingsReplicationMode",
-    "GlobalTableSourceArn",
-    "ResourcePolicy",
-    "VectorIndexes",
-];
+const NOT_YET: &[&str] =
+    &["GlobalTableSettingsReplicationMode", "GlobalTableSourceArn", "VectorIndexes"];
 
 #[derive(Default)]
 pub(super) struct Members {
@@ -31,6 +27,7 @@ pub(super) struct Members {
     pub(super) on_demand_throughput: Option<OnDemandThroughput>,
     pub(super) warm_throughput: Option<WarmThroughput>,
     pub(super) tags: Option<Vec<Tag>>,
+    pub(super) resource_policy: Option<String>,
     pub(super) global_indexes: Option<Vec<GlobalIndexMember>>,
     pub(super) local_indexes: Option<Vec<IndexMember>>,
     pub(super) present: Vec<&'static str>,
@@ -53,6 +50,7 @@ impl Shape for Members {
             "OnDemandThroughput" => member.set(&mut it.on_demand_throughput),
             "WarmThroughput" => member.set(&mut it.warm_throughput),
             "Tags" => member.set(&mut it.tags),
+            "ResourcePolicy" => member.set(&mut it.resource_policy),
             "GlobalSecondaryIndexes" => member.set(&mut it.global_indexes),
             "LocalSecondaryIndexes" => member.set(&mut it.local_indexes),
             _ => it.settings.read(name, member, |other| other.note(NOT_YET, &mut it.present)),

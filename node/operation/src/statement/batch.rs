@@ -74,7 +74,7 @@ impl Shape for StatementMembers {
 /// A BatchExecuteStatement request, checked by every rule that needs no table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    members: Vec<Result<(Named, Options), ApiError>>,
+    pub(super) members: Vec<Result<(Named, Options), ApiError>>,
 }
 
 impl Input {

@@ -48,7 +48,7 @@ impl Shape for Members {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
     pub(super) statement: Named,
-    options: Options,
+    pub(super) options: Options,
     /// The most items that a page looks at.
     limit: Option<usize>,
     /// The key in the NextToken.

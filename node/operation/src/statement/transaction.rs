@@ -70,7 +70,7 @@ impl Shape for StatementMembers {
 /// An ExecuteTransaction request, checked by every rule that needs no table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    members: Vec<(Named, Options)>,
+    pub(super) members: Vec<(Named, Options)>,
     token: Option<String>,
 }
 

@@ -108,7 +108,7 @@ pub(super) fn all(mut parts: Vec<Condition>) -> Option<Condition> {
     if parts.len() < 2 { parts.pop() } else { Some(Condition::And(parts)) }
 }
 
-const fn return_values(returning: Returning) -> ReturnValues {
+pub(super) const fn return_values(returning: Returning) -> ReturnValues {
     match returning {
         Returning::AllOld => ReturnValues::AllOld,
         Returning::AllNew => ReturnValues::AllNew,

@@ -81,7 +81,7 @@ impl Choice for FilterKind {
 /// A DescribeStream request, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    stream: StreamReference,
+    pub(crate) stream: StreamReference,
     limit: usize,
     start: Option<String>,
     /// Only shards that follow this one are wanted.

@@ -50,6 +50,10 @@ pub struct Input {
 }
 
 impl Input {
+    pub(crate) const fn stream(&self) -> &super::StreamReference {
+        &self.iterator.stream
+    }
+
     /// Reads and checks a body.
     ///
     /// # Errors

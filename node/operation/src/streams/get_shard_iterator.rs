@@ -78,7 +78,7 @@ enum Position {
 /// A GetShardIterator request, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    stream: StreamReference,
+    pub(crate) stream: StreamReference,
     shard: String,
     position: Position,
 }

@@ -36,7 +36,7 @@ impl StreamReference {
     }
 
     /// The name of its table, wherever that is.
-    pub(super) fn table(&self) -> &str {
+    pub(crate) fn table(&self) -> &str {
         let (start, end) = self.name;
         self.given.get(start..end).unwrap_or_default()
     }
@@ -48,7 +48,7 @@ impl StreamReference {
     }
 
     /// The stream's label.
-    pub(super) fn label(&self) -> &str {
+    pub(crate) fn label(&self) -> &str {
         self.given.get(self.name.1 + STREAM.len()..).unwrap_or_default()
     }
 }
@@ -137,7 +137,7 @@ mod tests {
         let service = ServiceInfo {
             region: "eu-west-1".to_owned(),
             account: "12".to_owned(),
-            takes_encryption: true,
+            keys: crate::TableKeys::Any,
         };
         let parse = |arn: &str| StreamReference::parse(Some(arn.to_owned()));
         let arn = format!("{}/stream/2026-12-22T20:03:49.007", service.table_arn("orders"));

@@ -98,7 +98,7 @@ impl Action for get_item::Input {
 
 /// A TransactGetItems request, checked by every rule that needs no table.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Input(Vec<get_item::Input>);
+pub struct Input(pub(crate) Vec<get_item::Input>);
 
 impl Input {
     /// Reads and checks a body.

@@ -288,7 +288,7 @@ impl Action for Write {
 /// A TransactWriteItems request, checked by every rule that needs no table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    actions: Vec<Write>,
+    pub(crate) actions: Vec<Write>,
     token: Option<String>,
 }
 

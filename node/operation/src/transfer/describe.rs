@@ -111,6 +111,14 @@ impl Describe {
         Ok(Self { is_export: IS_EXPORT, wanted: Wanted::One { id: id.parse().ok(), table, arn } })
     }
 
+    /// The ARN of the one that is described, and the table whose are listed.
+    pub(crate) fn about(&self) -> (Option<&str>, Option<&TableReference>) {
+        match &self.wanted {
+            Wanted::One { arn, .. } => (Some(arn), None),
+            Wanted::Page { table, .. } => (None, table.as_ref()),
+        }
+    }
+
     pub(super) fn page<const IS_EXPORT: bool>(body: &[u8]) -> Result<Self, ApiError> {
         let it: Many<IS_EXPORT> = parse(body)?;
         let mut violations = Violations::new();

@@ -113,7 +113,7 @@ impl Choice for ExportView {
 /// An ExportTableToPointInTime request, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    table: TableReference,
+    pub(crate) table: TableReference,
     token: Option<String>,
     place: Place,
     format: ExportFormat,

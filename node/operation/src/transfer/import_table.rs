@@ -194,7 +194,7 @@ impl Input {
         Ok(Self { table, token: it.token, place, import })
     }
 
-    pub(super) fn table(&self) -> &TableReference {
+    pub(crate) fn table(&self) -> &TableReference {
         self.table.table()
     }
 
@@ -206,7 +206,7 @@ impl Input {
         let Occasion { tag, random, partitions, .. } = occasion;
         Ok(JobCommand::Import {
             new: NewJob { token: self.token.clone(), place: self.place.clone(), tag },
-            table: self.table.clone().new_table("ImportTable", service, random, partitions)?.into(),
+            table: self.table.clone().new_table(service, random, partitions)?.into(),
             import: self.import.clone(),
         })
     }

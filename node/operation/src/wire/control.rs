@@ -93,12 +93,15 @@ impl Operation {
             | Self::CreateBackup
             | Self::DeleteBackup
             | Self::RestoreTableFromBackup
+            | Self::PutResourcePolicy
+            | Self::DeleteResourcePolicy
             | Self::TagResource
             | Self::UntagResource => true,
             Self::Scaling(operation) => operation.changes_tables(),
             Self::Transfer(operation) => operation.changes_tables(),
             Self::DescribeTable
             | Self::ListTables
+            | Self::GetResourcePolicy
             | Self::ListTagsOfResource
             | Self::DescribeTimeToLive
             | Self::DescribeContinuousBackups

@@ -24,7 +24,7 @@ pub(super) struct RefusalMessage {
 }
 
 /// The codes by their numbers, counted from 1.
-const CODES: [ErrorCode; 37] = [
+const CODES: [ErrorCode; 39] = [
     ErrorCode::ValidationException,
     ErrorCode::SerializationException,
     ErrorCode::UnknownOperationException,
@@ -62,6 +62,8 @@ const CODES: [ErrorCode; 37] = [
     ErrorCode::TransactionInProgressException,
     ErrorCode::IdempotentParameterMismatchException,
     ErrorCode::DuplicateItemException,
+    ErrorCode::ExpiredTokenException,
+    ErrorCode::PolicyNotFoundException,
 ];
 
 /// A number that no code loses when the catalogue grows.
@@ -104,6 +106,8 @@ const fn number(code: ErrorCode) -> u32 {
         ErrorCode::TransactionInProgressException => 35,
         ErrorCode::IdempotentParameterMismatchException => 36,
         ErrorCode::DuplicateItemException => 37,
+        ErrorCode::ExpiredTokenException => 38,
+        ErrorCode::PolicyNotFoundException => 39,
     }
 }
 

@@ -3,6 +3,7 @@
 mod compatibility;
 mod costs;
 mod legacy;
+mod permissions;
 mod property;
 mod restores;
 mod session;

@@ -57,6 +57,17 @@ fn check(world: fn() -> World, rewrite: bool) {
     assert!(wrong.is_empty(), "answers differ:\n{wrong}");
 }
 
+/// Operation and body of each request of each session.
+pub(crate) fn requests() -> Vec<(String, String)> {
+    let request = |case: &str| {
+        let lines = case.split_once("\n----")?.0.lines();
+        let mut lines = lines.skip_while(|line| line.is_empty() || line.starts_with(['#', '@']));
+        Some((lines.next()?.to_owned(), expand(&lines.collect::<String>())))
+    };
+    let sessions = files().into_iter().map(|it| std::fs::read_to_string(it).expect("a session"));
+    sessions.flat_map(|it| it.split("\n\n").filter_map(request).collect::<Vec<_>>()).collect()
+}
+
 fn files() -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata");
     let mut files = Vec::new();

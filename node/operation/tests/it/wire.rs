@@ -61,7 +61,7 @@ fn work(world: &World, operation: Operation, body: &str) -> ItemWork {
     let service = ServiceInfo {
         region: "test-region-1".to_owned(),
         account: "0".repeat(12),
-        takes_encryption: true,
+        keys: stator_operation::TableKeys::Any,
     };
     match stator_operation::Request::parse(operation, body.as_bytes()) {
         Ok(stator_operation::Request::Items(request)) => request

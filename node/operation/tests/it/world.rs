@@ -76,7 +76,7 @@ impl World {
         let service = ServiceInfo {
             region: "test-region-1".to_owned(),
             account: "000000000000".to_owned(),
-            takes_encryption: true,
+            keys: stator_operation::TableKeys::Any,
         };
         Self {
             catalog,

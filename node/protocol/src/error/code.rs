@@ -17,7 +17,11 @@ pub enum ErrorCode {
     InvalidSignatureException,
     /// An unknown access key.
     UnrecognizedClientException,
-    /// Something that has another owner.
+    /// Temporary credentials whose time is over.
+    ExpiredTokenException,
+    /// No resource policy, or not the revision that was expected.
+    PolicyNotFoundException,
+    /// What a policy does not allow, or has another owner.
     AccessDeniedException,
     /// No such table.
     ResourceNotFoundException,
@@ -98,6 +102,8 @@ impl ErrorCode {
             Self::IncompleteSignatureException => "IncompleteSignatureException",
             Self::InvalidSignatureException => "InvalidSignatureException",
             Self::UnrecognizedClientException => "UnrecognizedClientException",
+            Self::ExpiredTokenException => "ExpiredTokenException",
+            Self::PolicyNotFoundException => "PolicyNotFoundException",
             Self::AccessDeniedException => "AccessDeniedException",
             Self::ResourceNotFoundException => "ResourceNotFoundException",
             Self::TableNotFoundException => "TableNotFoundException",
@@ -147,12 +153,14 @@ impl ErrorCode {
             | Self::IncompleteSignatureException
             | Self::InvalidSignatureException
             | Self::UnrecognizedClientException
+            | Self::ExpiredTokenException
             | Self::AccessDeniedException
             | Self::ServiceUnavailable => "com.amazon.coral.service",
             Self::ThrottlingException => "com.amazon.coral.availability",
             Self::ObjectNotFoundException => "com.amazonaws.applicationautoscaling",
             Self::ResourceNotFoundException
             | Self::TableNotFoundException
+            | Self::PolicyNotFoundException
             | Self::TableInUseException
             | Self::TableAlreadyExistsException
             | Self::BackupNotFoundException
@@ -190,9 +198,11 @@ impl ErrorCode {
             | Self::IncompleteSignatureException
             | Self::InvalidSignatureException
             | Self::UnrecognizedClientException
+            | Self::ExpiredTokenException
             | Self::AccessDeniedException
             | Self::ResourceNotFoundException
             | Self::TableNotFoundException
+            | Self::PolicyNotFoundException
             | Self::TableInUseException
             | Self::TableAlreadyExistsException
             | Self::BackupNotFoundException
@@ -238,9 +248,11 @@ impl ErrorCode {
             | Self::IncompleteSignatureException
             | Self::InvalidSignatureException
             | Self::UnrecognizedClientException
+            | Self::ExpiredTokenException
             | Self::AccessDeniedException
             | Self::ResourceNotFoundException
             | Self::TableNotFoundException
+            | Self::PolicyNotFoundException
             | Self::TableInUseException
             | Self::TableAlreadyExistsException
             | Self::BackupNotFoundException
@@ -280,10 +292,12 @@ impl ErrorCode {
             | Self::IncompleteSignatureException
             | Self::InvalidSignatureException
             | Self::UnrecognizedClientException
+            | Self::ExpiredTokenException
             | Self::ResourceNotFoundException
             | Self::ExpiredIteratorException
             | Self::TrimmedDataAccessException
             | Self::TableNotFoundException
+            | Self::PolicyNotFoundException
             | Self::TableInUseException
             | Self::TableAlreadyExistsException
             | Self::BackupNotFoundException

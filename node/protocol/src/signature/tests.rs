@@ -138,6 +138,7 @@ fn published_signatures_are_verified() {
         let signed = Signed {
             request,
             access_key: "AKIDEXAMPLE",
+            token: None,
             date: "20150830T123600Z",
             scope: "20150830/us-east-1/service/aws4_request",
             headers: names,
@@ -307,10 +308,6 @@ fn any_region_is_accepted_unless_some_are_named() {
 
 #[test]
 fn what_is_not_supported_is_refused_by_name() {
-    let session =
-        Request::signed_by(NOW, REGION, "dynamodb", Some("token"), SigningSettings::default());
-    let text = "The security token included in the request is invalid.";
-    session.refused(ErrorCode::UnrecognizedClientException, text);
     let text =
         "Unsupported AWS 'algorithm': 'AWS4-ECDSA-P256-SHA256' (only AWS4-HMAC-SHA256 for now). ";
     Request::signed()

@@ -363,7 +363,7 @@ fn service() -> ServiceInfo {
     ServiceInfo {
         region: "us-east-1".to_owned(),
         account: "000000000000".to_owned(),
-        takes_encryption: false,
+        keys: Default::default(),
     }
 }
 

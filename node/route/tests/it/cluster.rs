@@ -92,7 +92,7 @@ pub(crate) fn node(number: u64) -> NodeId {
 }
 
 pub(crate) fn service() -> ServiceInfo {
-    ServiceInfo { region: "r".to_owned(), account: "0".repeat(12), takes_encryption: false }
+    ServiceInfo { region: "r".to_owned(), account: "0".repeat(12), keys: Default::default() }
 }
 
 /// The table `t` with `pk` and `sk`, strings, in four partitions with a replica on every node.

@@ -20,6 +20,7 @@ use stator_coordinator::operators::{Order, operate};
 use stator_model::PartitionId;
 
 use super::Health;
+use crate::audit;
 use crate::node::Node;
 
 mod archive;
@@ -123,9 +124,9 @@ async fn put_access_key(
     request: Request,
 ) -> Response {
     // The error of the parser is dropped: it may quote the secret.
-    let new = read(request, BODY_BYTES)
+    let new = read(request, TABLE_BYTES)
         .await
-        .map_err(|_| bad(r#"a new access key is JSON: {"secret": "..."}"#));
+        .map_err(|_| bad(r#"a new access key is JSON: {"secret": "..."}, and perhaps a "grant""#));
     answer(match new {
         Ok(new) => have_done(&link, &Order::PutAccessKey(id, new)).await,
         Err(failure) => Err(failure),
@@ -174,9 +175,7 @@ async fn carry_out<T: DeserializeOwned>(
 
 async fn have_done(link: &NodeLink, order: &Order) -> Result<Done, Failure> {
     let node = node(link)?;
-    if !order.is_repeated() {
-        tracing::info!(%order, "an operator asks for this");
-    }
+    audit::ordered(order);
     operate(&*node, order).await.inspect_err(|failure| {
         tracing::warn!(%order, reason = ?failure.reason, %failure, "an operator is refused");
     })?;

@@ -19,8 +19,10 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
+use crate::audit;
 use crate::lines::Lines;
 use crate::peer::Tls;
+use crate::peer::first_uri;
 use crate::places::{Place, Places};
 
 /// How long to wait if a connection cannot be accepted, for example because the process has too many open files.
@@ -83,7 +85,8 @@ impl Port {
             let stream = timeout(head_time, acceptor.accept(stream)).await??;
             let is_operator = tls.is_of_cluster(stream.get_ref().1.peer_certificates());
             let router = if is_operator { routers.operators } else { routers.others };
-            answer(stream, router, head_time, place).await
+            let name = first_uri(stream.get_ref().1.peer_certificates());
+            audit::OPERATOR.scope(name, answer(stream, router, head_time, place)).await
         } else {
             answer(stream, routers.operators, head_time, place).await
         };

@@ -62,6 +62,12 @@ pub enum Problem {
         "{0} addresses are given, and at most {SEEDS} are taken: give a name that stands for several"
     )]
     ManySeeds(usize),
+    /// A key of `encryption` cannot be used.
+    #[error("{0}")]
+    Key(&'static str),
+    /// No table is called so.
+    #[error("{0:?} matches no table: give a name, or the start of names and *")]
+    Table(String),
     /// No region is called so.
     #[error("give {0}")]
     Region(&'static str),
@@ -76,6 +82,10 @@ impl Config {
         self.check_names()?;
         self.check_addresses()?;
         self.check_seeds()?;
+        self.encryption.as_ref().map_or(Ok(()), super::Encryption::check)?;
+        if let Some((field, name)) = self.audit.impossible() {
+            return Err((field, Problem::Table(name.to_owned())));
+        }
         check_region("region", &self.region)?;
         let mut accepted = self.accepted_regions.iter().enumerate();
         accepted.try_for_each(|(at, name)| check_region(&format!("acceptedRegions[{at}]"), name))

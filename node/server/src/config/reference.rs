@@ -33,7 +33,7 @@ fn rows(path: &str, object: &Value) -> String {
         let meaning = field["description"].as_str().unwrap_or_default().replace('\n', " ");
         let path = format!("{path}{name}");
         let row = format!("| `{path}` | {}{need} | {meaning} |\n", kind(field));
-        row + &rows(&format!("{path}."), field)
+        row + &rows(&format!("{path}."), field) + &rows(&format!("{path}[]."), &field["items"])
     };
     object["properties"].as_object().into_iter().flatten().map(row).collect()
 }

@@ -49,6 +49,9 @@ fn a_good_document_is_read() {
     let names = ["node-0", "node-1", "node-2"];
     let id = 0x0011_2233_4455_6677_8899_aabb_ccdd_eeff_u128.to_be_bytes();
     let expected = Config {
+        client_tls: None,
+        encryption: None,
+        audit: Default::default(),
         cluster: Cluster { id, initial_nodes: names.map(str::to_owned).to_vec() },
         node: Node {
             name: "node-0".to_owned(),
@@ -207,6 +210,21 @@ fn other_texts_are_held_to_what_they_can_be() {
     check("250", "-1", "node.yaml:12: maxStalenessMillis: invalid value");
     let long = format!("zone: {}", "z".repeat(261));
     check("zone: zone-a", &long, "node.zone: it is longer than 260 bytes");
+}
+
+#[test]
+fn keys_and_audited_tables_that_cannot_be_are_refused() {
+    for (more, expected) in [
+        ("encryption: {keys: []}", "encryption.keys: give at least one key"),
+        (
+            "encryption: {keys: [{name: a}]}",
+            "keys[0]: give exactly one of folder, vault and plugin",
+        ),
+        ("encryption: {keys: [{name: a, folder: k}, {name: a, plugin: s}]}", "keys[1].name: give"),
+        ("audit: {reads: [orders, \"*s\"]}", "audit.reads[1]"),
+    ] {
+        check("region: eu-west-1", &format!("region: eu-west-1\n{more}"), expected);
+    }
 }
 
 #[test]

@@ -4,16 +4,21 @@
 //! the history of a shell keeps them.
 
 use std::io::{self, Read};
+use std::path::Path;
 use std::process::ExitCode;
 
 use serde::Serialize;
+use stator_admin::api::{AccessKey, Grant, Trust};
 use stator_admin::api::{AccessKeys, NewAccessKey, SecretKey};
 use stator_catalog::{AccessKeyId, Secret};
+use stator_model::UnixMillis;
 
 use super::Console;
 use super::error::Error;
 use crate::cli::AccessKeyCommand;
+use crate::cli::GrantOptions;
 use crate::random;
+use crate::{ACCOUNT, clock};
 
 /// The most bytes that are read from standard input: a secret and the end of its line.
 const INPUT_BYTES: u64 = 1024;
@@ -32,10 +37,38 @@ impl Console {
                 let keys = self.client.access_keys().await?;
                 self.show(&keys, || words(&keys));
             }
-            AccessKeyCommand::Put { id, secret_from_stdin } => {
+            AccessKeyCommand::Put { id, secret_from_stdin, grant } => {
                 let id = id.clone().unwrap_or_else(|| generate::<20>(IDS));
                 let secret = if *secret_from_stdin { read()? } else { generate::<40>(SECRETS) };
-                self.put(&AccessKeyId::new(id)?, &Secret::new(secret)?, *secret_from_stdin).await?;
+                let grant =
+                    (*grant != GrantOptions::default()).then(|| granted(grant)).transpose()?;
+                self.put(
+                    &AccessKeyId::new(id)?,
+                    (&Secret::new(secret)?, *secret_from_stdin),
+                    grant,
+                )
+                .await?;
+            }
+            AccessKeyCommand::Set { id, grant } => {
+                let new = NewAccessKey { secret: None, grant: Some(granted(grant)?) };
+                self.client.put_access_key(AccessKeyId::new(id)?.as_str(), &new).await?;
+                let what =
+                    if grant.policy.is_some() { "what its policy allows" } else { "everything" };
+                self.done(|| format!("{id} may do {what} from now on"));
+            }
+            AccessKeyCommand::Role { id, issuer, audience, subject, keys, grant } => {
+                let (issuer, audience, subjects) =
+                    (issuer.clone(), audience.clone(), subject.clone());
+                let trust = Some(Trust { issuer, audience, subjects, keys: text_of(keys)? });
+                let new =
+                    NewAccessKey { secret: None, grant: Some(Grant { trust, ..granted(grant)? }) };
+                self.client.put_access_key(AccessKeyId::new(id)?.as_str(), &new).await?;
+                self.done(|| {
+                    format!(
+                        "AWS_ROLE_ARN=arn:aws:iam::{ACCOUNT}:role/{}",
+                        grant.name.as_ref().unwrap_or(id)
+                    )
+                });
             }
             AccessKeyCommand::Delete { id } => {
                 let id = AccessKeyId::new(id)?;
@@ -46,8 +79,13 @@ impl Console {
         Ok(ExitCode::SUCCESS)
     }
 
-    async fn put(&self, id: &AccessKeyId, secret: &Secret, is_known: bool) -> Result<(), Error> {
-        let new = NewAccessKey { secret: SecretKey(secret.reveal().to_owned()) };
+    async fn put(
+        &self,
+        id: &AccessKeyId,
+        (secret, is_known): (&Secret, bool),
+        grant: Option<Grant>,
+    ) -> Result<(), Error> {
+        let new = NewAccessKey { secret: Some(SecretKey(secret.reveal().to_owned())), grant };
         self.client.put_access_key(id.as_str(), &new).await?;
         if is_known {
             self.done(|| format!("{id} is accepted from now on"));
@@ -62,8 +100,30 @@ impl Console {
 }
 
 fn words(keys: &AccessKeys) -> String {
-    let ids: Vec<_> = keys.access_keys.iter().map(|key| key.id.as_str()).collect();
+    let line = |AccessKey { id, grant }: &AccessKey| {
+        let Some(grant) = grant else { return id.clone() };
+        let kind = if grant.trust.is_some() { "role" } else { "user" };
+        let rights = if grant.policy.is_some() { "has a policy" } else { "may do everything" };
+        let end =
+            grant.expires.map(|end| format!(", until {}", UnixMillis(end))).unwrap_or_default();
+        format!("{id}  {kind}/{}, {rights}{end}", grant.name.as_ref().unwrap_or(id))
+    };
+    let ids: Vec<_> = keys.access_keys.iter().map(line).collect();
     if ids.is_empty() { "there are none: no client is answered".to_owned() } else { ids.join("\n") }
+}
+
+fn granted(options: &GrantOptions) -> Result<Grant, Error> {
+    Ok(Grant {
+        name: options.name.clone(),
+        policy: options.policy.as_deref().map(text_of).transpose()?,
+        tags: options.tag.iter().cloned().collect(),
+        expires: options.expires_in.map(|seconds| clock::wall().0 + u64::from(seconds) * 1000),
+        trust: None,
+    })
+}
+
+fn text_of(file: &Path) -> Result<String, Error> {
+    super::object_store::read(file).map(|text| text.trim_start_matches('\u{feff}').to_owned())
 }
 
 fn read() -> Result<String, Error> {

@@ -8,23 +8,27 @@ use http_body_util::Full;
 use hyper::body::Incoming;
 use hyper::header::{
     AUTHORIZATION, AsHeaderName, CONTENT_TYPE, DATE, HOST, HeaderMap, HeaderName, ORIGIN,
+    USER_AGENT,
 };
 use hyper::http::request::Parts;
 use hyper::{Method, Request, Response, StatusCode};
+use stator_access::{Caller, Origin};
 use stator_admin::api::Refused;
+use stator_operation::Operation;
 use stator_operation::transaction::Try;
-use stator_operation::{OPERATIONS, Operation, OperationSpec};
-use stator_protocol::head::UNKNOWN_OPERATION_PAGE;
+use stator_protocol::head::{UNKNOWN_OPERATION_PAGE, is_form};
 use stator_protocol::reply::request_id;
 use stator_protocol::signature::BodyHash;
 use stator_protocol::{ApiError, ContentType, Credentials, JsonWriter, Target, is_json};
 use tracing::Instrument;
 
 use super::body::{self, BodyError, RequestBody};
+use super::listen::Peer;
 use super::reply::{Reply, ReplyBytes, allow_preflight};
 use super::signatures::headers;
 use super::{Client, Edge, Sent, Service};
 use crate::metrics::{Metrics, Outcome};
+use crate::permit::Permit;
 use crate::turns::LARGE;
 use crate::{clock, random};
 
@@ -36,6 +40,7 @@ const RESET: &str = "/v1/items";
 const NO_OPERATION: &str = "other";
 /// As texts, these names would be checked for each request.
 const TARGET: HeaderName = HeaderName::from_static("x-amz-target");
+pub(super) const TOKEN: HeaderName = HeaderName::from_static("x-amz-security-token");
 const AMZ_DATE: HeaderName = HeaderName::from_static("x-amz-date");
 
 impl<S: Service> Edge<S> {
@@ -43,18 +48,38 @@ impl<S: Service> Edge<S> {
     pub(super) async fn answer(
         self: Arc<Self>,
         request: Request<Incoming>,
+        peer: Peer,
     ) -> Response<Full<ReplyBytes>> {
         let mut record = Record::begin(&self.metrics);
-        let request_id = request_id(&random::label());
+        let label = random::label();
+        let request_id = request_id(&label);
         let (head, body) = request.into_parts();
         let client = client(&head.headers);
-        let (reply, hold) = match self.receive(&head, body, &client).await {
-            Ok(body) => {
-                let span = tracing::debug_span!("request", request_id);
-                let request = Received { head: &head, body: &body.bytes, client: &client };
-                (self.route(request, &mut record).instrument(span).await, body.hold)
+        let user_agent = head.headers.get(USER_AGENT).cloned();
+        let origin = Origin {
+            address: Some(peer.address),
+            is_secure: peer.is_secure,
+            user_agent,
+            at: clock::wall(),
+        };
+        let (reply, hold) = if is_for_sts(&head) {
+            Box::pin(self.answer_form((&head, body), (&client, &origin), &request_id)).await
+        } else {
+            match self.receive(&head, body, (&client, &origin)).await {
+                Ok((body, caller)) => {
+                    let span = tracing::debug_span!("request", request_id);
+                    let request = Received {
+                        head: &head,
+                        body: &body.bytes,
+                        client: &client,
+                        caller,
+                        origin,
+                        label,
+                    };
+                    (self.route(request, &mut record).instrument(span).await, body.hold)
+                }
+                Err(refused) => (refused, self.budget.hold(&client)),
             }
-            Err(refused) => (refused, self.budget.hold(&client)),
         };
         let sum_up = |count| tracing::warn!(count, "more requests failed");
         if reply.status.is_server_error() && self.lines.may_write(sum_up) {
@@ -75,17 +100,18 @@ impl<S: Service> Edge<S> {
         &self,
         head: &Parts,
         body: Incoming,
-        client: &Client,
-    ) -> Result<RequestBody, Reply> {
+        (client, origin): (&Client, &Origin),
+    ) -> Result<(RequestBody, Arc<Caller>), Reply> {
         let refuse = |error: ApiError| {
             self.metrics.failed(NO_OPERATION, error.code());
             Reply::of_error(&error, ContentType::AmzJson)
         };
-        let signatures = self.signatures.as_ref().filter(|_| head.method == Method::POST);
-        let headers = signatures.map_or_else(Vec::new, |_| headers(head));
-        let claim = signatures.map(|it| it.check_head(&self.service, head, &headers));
-        let signed = match claim.transpose() {
-            Ok(signed) => signed,
+        let regions = self.signed_regions.as_ref().filter(|_| head.method == Method::POST);
+        let headers = regions.map_or_else(Vec::new, |_| headers(head));
+        let claim =
+            regions.map(|regions| self.check_head(regions, (head, &headers), (client, origin)));
+        let claim = match claim.transpose() {
+            Ok(claim) => claim,
             Err(error) => {
                 body::skip(body, &self.limits).await.map_err(refuse_body)?;
                 return Err(refuse(error));
@@ -93,20 +119,23 @@ impl<S: Service> Edge<S> {
         };
         let hold = self.budget.hold(client);
         let body = body::read(body, &self.limits, hold).await.map_err(refuse_body)?;
-        if let (Some(signatures), Some(signed)) = (signatures, &signed) {
-            let bytes = body.bytes.clone();
-            let hash = move || BodyHash::of(&bytes);
-            let hash =
-                self.compute(client, body.bytes.len() > LARGE, hash).await.map_err(refuse)?;
-            signatures.check(&self.service, signed, &hash).map_err(refuse)?;
-        }
+        let caller = match claim {
+            Some(claim) => {
+                let bytes = body.bytes.clone();
+                let hash = move || BodyHash::of(&bytes);
+                let hash =
+                    self.compute(client, body.bytes.len() > LARGE, hash).await.map_err(refuse)?;
+                self.check_body(claim, &hash, origin).map_err(refuse)?
+            }
+            None => self.claimed(head, (client, origin)),
+        };
         let Some(encoding) = body::encoding(&head.headers).map_err(refuse_body)? else {
-            return Ok(body);
+            return Ok((body, caller));
         };
         // Whatever its length is now.
         let limits = Arc::clone(&self.limits);
         let decoded = self.compute(client, true, move || body.decode(encoding, &limits)).await;
-        decoded.map_err(refuse)?.map_err(refuse_body)
+        Ok((decoded.map_err(refuse)?.map_err(refuse_body)?, caller))
     }
 
     async fn route(self: &Arc<Self>, request: Received<'_>, record: &mut Record<'_>) -> Reply {
@@ -166,7 +195,7 @@ impl<S: Service> Edge<S> {
 
     async fn run(
         self: &Arc<Self>,
-        Received { head, body, client }: Received<'_>,
+        Received { head, body, client, caller, origin, label }: Received<'_>,
         record: &mut Record<'_>,
     ) -> Result<Vec<u8>, ApiError> {
         let target = operation(&head.headers);
@@ -177,7 +206,9 @@ impl<S: Service> Edge<S> {
             _ if !body.is_empty() && !is_json(body) => return Err(ApiError::unparsable()),
             (Err(error), _) | (Ok(_), Err(error)) => return Err(error),
         };
+        let permit = Permit::new(caller, origin, (operation, label), Arc::clone(&self.audit));
         if let Some(remote) = self.service.remote_cluster(|| signed_for(&head.headers)) {
+            permit.forward(&remote.region)?;
             return Box::pin(self.service.forward(&remote, Sent::new(operation, body))).await;
         }
         let is_large = body.len() > LARGE;
@@ -192,11 +223,13 @@ impl<S: Service> Edge<S> {
         let (patience, may_answer_much) = (self.limits.turn_time, request.may_answer_much());
         let answered = if is_large || request.asks_much() {
             let (edge, body) = (Arc::clone(self), body.clone());
-            let work =
-                async move { edge.call(request, Sent { operation, body: &body, tried }).await };
+            let work = async move {
+                edge.call(request, Sent { operation, body: &body, tried, guard: Some(&permit) })
+                    .await
+            };
             self.apart.work(client, patience, work).await
         } else {
-            let work = self.call(request, Sent { operation, body, tried });
+            let work = self.call(request, Sent { operation, body, tried, guard: Some(&permit) });
             match may_answer_much {
                 true => self.turns.work(client, patience, work).await,
                 false => Some(work.await),
@@ -239,11 +272,14 @@ impl<S: Service> Edge<S> {
 }
 
 /// A request that was read to its end.
-#[derive(Clone, Copy)]
 struct Received<'a> {
     head: &'a Parts,
     body: &'a Bytes,
     client: &'a Client,
+    caller: Arc<Caller>,
+    origin: Origin,
+    /// What its id is made of.
+    label: [u8; 32],
 }
 
 /// Whose request it is, as far as it says so.
@@ -276,10 +312,6 @@ fn operation(headers: &HeaderMap) -> Result<Operation, ApiError> {
     Operation::from_target(target)
 }
 
-fn spec(operation: Operation) -> Option<&'static OperationSpec> {
-    OPERATIONS.iter().find(|spec| spec.operation == operation)
-}
-
 fn credentials(head: &Parts) -> Credentials<'_> {
     Credentials {
         authorization: single(&head.headers, AUTHORIZATION),
@@ -297,17 +329,23 @@ fn single(headers: &HeaderMap, name: impl AsHeaderName) -> Option<&str> {
     Some(if values.next().is_none() { text } else { "" })
 }
 
+fn is_for_sts(head: &Parts) -> bool {
+    head.method == Method::POST
+        && !head.headers.contains_key(TARGET)
+        && is_form(single(&head.headers, CONTENT_TYPE))
+}
+
 fn is_preflight(head: &Parts) -> bool {
     head.method == Method::OPTIONS && head.headers.contains_key(ORIGIN)
 }
 
 /// What any other verb or content type is answered.
-fn not_found() -> Reply {
+pub(super) fn not_found() -> Reply {
     let body = Bytes::from_static(UNKNOWN_OPERATION_PAGE.as_bytes());
     Reply { body, ..Reply::empty(StatusCode::NOT_FOUND) }
 }
 
-fn refuse_body(error: BodyError) -> Reply {
+pub(super) fn refuse_body(error: BodyError) -> Reply {
     let json = |error: ApiError| Reply::of_error(&error, ContentType::AmzJson);
     match error {
         BodyError::TooLarge => Reply::empty(StatusCode::PAYLOAD_TOO_LARGE).closing(),
@@ -332,7 +370,7 @@ impl<'a> Record<'a> {
     }
 
     fn operation_name(&self) -> &'static str {
-        self.operation.and_then(spec).map_or(NO_OPERATION, OperationSpec::label)
+        self.operation.map_or(NO_OPERATION, |operation| operation.spec().label())
     }
 
     fn end(self, status: StatusCode) {

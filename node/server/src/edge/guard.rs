@@ -251,9 +251,13 @@ impl<Io: AsyncRead + AsyncWrite + Unpin> AsyncWrite for Guard<Io> {
 
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let this = self.get_mut();
+        // TLS takes bytes that its client does not read yet.
+        if Pin::new(&mut this.io).poll_flush(cx)?.is_pending() {
+            return this.wait_to_write(cx);
+        }
         // hyper flushes once it has written all that there is.
-        this.unread = None;
-        Pin::new(&mut this.io).poll_flush(cx)
+        (this.unread, this.write_wait) = (None, None);
+        Poll::Ready(Ok(()))
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -261,7 +265,9 @@ impl<Io: AsyncRead + AsyncWrite + Unpin> AsyncWrite for Guard<Io> {
         loop {
             match this.closing {
                 Closing::Open | Closing::Poisoned | Closing::Refused => {
-                    ready!(Pin::new(&mut this.io).poll_shutdown(cx))?;
+                    if Pin::new(&mut this.io).poll_shutdown(cx)?.is_pending() {
+                        return this.wait_to_write(cx);
+                    }
                     let open = matches!(this.closing, Closing::Open);
                     this.closing = if !open || this.framing.stage() != Stage::Idle {
                         let until = clock::monotonic() + this.limits.linger_time;

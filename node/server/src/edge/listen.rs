@@ -1,11 +1,12 @@
 //! Accepts connections and runs each as one task until it ends.
 
 use std::convert::Infallible;
-use std::future::Future;
+use std::future::{Future, poll_fn};
 use std::io;
-use std::net::{Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::pin::pin;
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
 use hyper::server::conn::http1;
@@ -15,9 +16,10 @@ use hyper_util::server::graceful::{GracefulConnection, GracefulShutdown};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::task::JoinSet;
+use tokio_rustls::TlsAcceptor;
 
 use super::guard::Guard;
-use super::{Edge, Service};
+use super::{Certificate, Edge, Service};
 use crate::lines::Lines;
 
 /// hyper's buffers: room for the largest head that the guard lets pass, and pieces of bodies.
@@ -29,19 +31,19 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 /// herd of clients that comes back at once does not fit in the 128 that are usual.
 const BACKLOG: u32 = 4096;
 
-/// A port that is taken and not yet open: clients are refused until [`Port::listen`].
+/// Ports that are taken and not yet open: clients are refused until [`Port::listen`]. There is at least one.
 #[derive(Debug)]
-pub struct Port {
-    socket: TcpSocket,
-    /// The same port of the IPv6 loopback address.
-    localhost: Option<TcpSocket>,
-}
+pub struct Port(Vec<(TcpSocket, Option<Arc<Certificate>>)>);
 
-/// A port that is open.
+/// Ports that are open, each with its certificate if it has TLS.
 #[derive(Debug)]
-pub struct Listener {
-    listener: TcpListener,
-    localhost: Option<TcpListener>,
+pub struct Listener(Vec<(TcpListener, Option<Arc<Certificate>>)>);
+
+/// The other end of a connection.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Peer {
+    pub(super) address: IpAddr,
+    pub(super) is_secure: bool,
 }
 
 impl Port {
@@ -50,7 +52,7 @@ impl Port {
     /// # Errors
     /// If it cannot be had.
     pub fn take(address: SocketAddr) -> io::Result<Self> {
-        Ok(Self { socket: bind(address)?, localhost: None })
+        Ok(Self(vec![(bind(address)?, None)]))
     }
 
     /// Takes the port at `[::1]`, too, which is what some clients take `localhost` for. If another process has it, a line of the log
@@ -64,44 +66,68 @@ impl Port {
                 }
             })
         });
-        self.localhost = taken.ok();
+        self.0.extend(taken.ok().map(|socket| (socket, None)));
     }
 
-    /// The address, with a real port where a free one was asked for.
+    /// Has all that are taken so far speak TLS.
+    pub fn secure(&mut self, certificate: &Arc<Certificate>) {
+        self.0.iter_mut().for_each(|(_, shown)| *shown = Some(Arc::clone(certificate)));
+    }
+
+    /// Adds the ports of another.
+    pub fn add(&mut self, other: Self) {
+        self.0.extend(other.0);
+    }
+
+    /// The first address, with a real port where a free one was asked for.
     ///
     /// # Errors
     /// If the system cannot say.
     pub fn address(&self) -> io::Result<SocketAddr> {
-        self.socket.local_addr()
+        self.0.first().ok_or(io::ErrorKind::NotFound)?.0.local_addr()
     }
 
-    /// Opens the port. To be called on a runtime.
+    /// Opens the ports. To be called on a runtime.
     ///
     /// # Errors
     /// If another process that took the same port opened it first.
     pub fn listen(self) -> io::Result<Listener> {
-        let localhost = self.localhost.map(|socket| socket.listen(BACKLOG)).transpose()?;
-        Ok(Listener { listener: self.socket.listen(BACKLOG)?, localhost })
+        let open =
+            |(socket, certificate): (TcpSocket, _)| Ok((socket.listen(BACKLOG)?, certificate));
+        self.0.into_iter().map(open).collect::<io::Result<_>>().map(Listener)
     }
 }
 
 impl Listener {
-    /// The address.
+    /// The first address.
     ///
     /// # Errors
     /// If the system cannot say.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.listener.local_addr()
+        self.0.first().ok_or(io::ErrorKind::NotFound)?.0.local_addr()
     }
 
-    async fn accept(&self) -> io::Result<(TcpStream, SocketAddr)> {
-        match &self.localhost {
-            None => self.listener.accept().await,
-            Some(localhost) => tokio::select! {
-                accepted = self.listener.accept() => accepted,
-                accepted = localhost.accept() => accepted,
-            },
-        }
+    /// The first address that has TLS.
+    pub fn secure_addr(&self) -> Option<SocketAddr> {
+        self.0.iter().find(|(_, certificate)| certificate.is_some())?.0.local_addr().ok()
+    }
+
+    /// The ports take turns, so that a flood at one does not close the other.
+    async fn accept(&mut self) -> io::Result<(TcpStream, IpAddr, Option<TlsAcceptor>)> {
+        self.0.rotate_left(1);
+        poll_fn(|cx| {
+            for (listener, certificate) in &self.0 {
+                if let Poll::Ready((stream, peer)) = listener.poll_accept(cx)? {
+                    return Poll::Ready(Ok((
+                        stream,
+                        peer.ip(),
+                        certificate.as_ref().map(|it| it.acceptor()),
+                    )));
+                }
+            }
+            Poll::Pending
+        })
+        .await
     }
 }
 
@@ -123,20 +149,27 @@ impl<S: Service> Edge<S> {
     /// Returns how many connections had to be cut off.
     pub async fn serve(
         self: Arc<Self>,
-        listener: Listener,
+        mut listener: Listener,
         stop: impl Future<Output = ()>,
     ) -> usize {
         let graceful = GracefulShutdown::new();
         let mut connections = JoinSet::new();
         let mut stop = pin!(stop);
         let failures = Arc::default();
+        // Ends with this call.
+        let mut following = JoinSet::new();
+        if let Some(certificate) =
+            listener.0.iter().find_map(|(_, certificate)| certificate.clone())
+        {
+            following.spawn(certificate.follow_files());
+        }
         loop {
             tokio::select! {
                 biased;
                 () = &mut stop => break,
                 Some(_ended) = connections.join_next() => self.count(&connections),
                 accepted = listener.accept() => match accepted {
-                    Ok((stream, _peer)) => self.admit(stream, &graceful, &mut connections),
+                    Ok(accepted) => self.admit(accepted, &graceful, &mut connections),
                     Err(error) => accept_failed(&error, &failures).await,
                 },
             }
@@ -147,7 +180,7 @@ impl<S: Service> Edge<S> {
 
     fn admit(
         self: &Arc<Self>,
-        stream: TcpStream,
+        (stream, address, tls): (TcpStream, IpAddr, Option<TlsAcceptor>),
         graceful: &GracefulShutdown,
         connections: &mut JoinSet<()>,
     ) {
@@ -158,12 +191,29 @@ impl<S: Service> Edge<S> {
         // Replies are whole writes; waiting for more to send would only delay them. A socket that
         // refuses is one that its client has closed.
         let _ = stream.set_nodelay(true);
-        let connection = graceful.watch(self.connection(stream));
-        connections.spawn(async move {
-            if let Err(error) = connection.await {
-                tracing::debug!(%error, "client connection failed");
-            }
-        });
+        let (edge, watcher) = (Arc::clone(self), graceful.watcher());
+        let peer = Peer { address, is_secure: tls.is_some() };
+        let failed =
+            |error: &dyn std::fmt::Display| tracing::debug!(%error, "client connection failed");
+        // Two tasks, for one that could be either would be as large as both.
+        match tls {
+            None => connections.spawn(async move {
+                watcher
+                    .watch(edge.connection(stream, peer))
+                    .await
+                    .unwrap_or_else(|error| failed(&error));
+            }),
+            Some(tls) => connections.spawn(async move {
+                let secured = tokio::time::timeout(edge.limits.head_time, tls.accept(stream)).await;
+                match secured.unwrap_or_else(|late| Err(late.into())) {
+                    Ok(stream) => watcher
+                        .watch(edge.connection(stream, peer))
+                        .await
+                        .unwrap_or_else(|error| failed(&error)),
+                    Err(error) => failed(&error),
+                }
+            }),
+        };
         self.count(connections);
     }
 
@@ -171,6 +221,7 @@ impl<S: Service> Edge<S> {
     fn connection<Io>(
         self: &Arc<Self>,
         io: Io,
+        peer: Peer,
     ) -> impl GracefulConnection<Output = hyper::Result<()>, Error = hyper::Error> + Send + use<Io, S>
     where
         Io: AsyncRead + AsyncWrite + Unpin + Send + 'static,
@@ -179,7 +230,7 @@ impl<S: Service> Edge<S> {
         let edge = Arc::clone(self);
         let service = service_fn(move |request| {
             let edge = Arc::clone(&edge);
-            async move { Ok::<_, Infallible>(edge.answer(request).await) }
+            async move { Ok::<_, Infallible>(edge.answer(request, peer).await) }
         });
         builder().serve_connection(TokioIo::new(guard), service)
     }

@@ -1,90 +1,103 @@
-//! Whether a request comes from the holder of an access key: see [`stator_protocol::signature`].
+//! Who a request comes from: see [`stator_protocol::signature`] and [`stator_access`].
 //!
-//! Owns the signing keys that were derived from secrets, so that a request costs a few hashes only. One is kept for each
-//! access key, that of the last day, region and service seen. It counts as long as the service has that very access key: one that is revoked, or
-//! whose secret is another one by now, ends with the next request.
+//! Failures are counted by the key that they claim, and have no other effect: anybody can claim any key.
 
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use hyper::http::request::Parts;
-use stator_catalog::{AccessKey, AccessKeyId};
+use stator_access::{Caller, Origin, Rejection};
 use stator_protocol::ApiError;
-use stator_protocol::signature::{BodyHash, Received, Signed, SigningKey};
+use stator_protocol::signature::{BodyHash, Received, Signed};
 
-use super::Service;
-use crate::clock;
+use super::{Client, Edge, Service};
+use crate::audit;
 
-/// See the module.
-pub(super) struct Signatures {
-    /// Those that may be signed for; any if there are none.
-    regions: Vec<String>,
-    derived: Mutex<HashMap<AccessKeyId, Derived>>,
+/// What metrics and the audit log call a key that the cluster does not have.
+pub(super) const UNKNOWN: &str = "unknown";
+
+/// A request whose head claims to be signed by a caller that there is.
+pub(super) struct Claim<'a> {
+    signed: Signed<'a>,
+    caller: Arc<Caller>,
 }
 
-struct Derived {
-    from: Arc<AccessKey>,
-    scope: String,
-    key: Arc<SigningKey>,
-}
-
-impl Signatures {
-    pub(super) fn new(regions: Vec<String>) -> Self {
-        Self { regions, derived: Mutex::default() }
-    }
-
-    /// Checks whatever needs no body: whether the request claims to be signed with a key that there is.
+impl<S: Service> Edge<S> {
+    /// Checks whatever needs no body. `regions` are those that may be signed for; any if there are none.
     ///
     /// # Errors
-    /// What the client gets if not.
+    /// What the client gets.
     pub(super) fn check_head<'a>(
         &self,
-        service: &impl Service,
-        head: &'a Parts,
-        headers: &'a [(&'a str, &'a [u8])],
-    ) -> Result<Signed<'a>, ApiError> {
+        regions: &[String],
+        (head, headers): (&'a Parts, &'a [(&'a str, &'a [u8])]),
+        (client, origin): (&Client, &Origin),
+    ) -> Result<Claim<'a>, ApiError> {
         let received = Received { path: head.uri.path(), query: head.uri.query(), headers };
-        let signed = Signed::read(received, &self.regions, clock::wall())?;
-        known(service, &signed)?;
-        Ok(signed)
+        let signed = Signed::read(received, regions, origin.at).map_err(|error| {
+            let known = self.service.access_key(client);
+            self.rejected(known.as_ref().map(|key| key.id.as_str()), origin, error)
+        })?;
+        Ok(Claim { caller: self.find(&signed, origin)?, signed })
     }
 
-    /// Checks that a request was signed with this body.
+    /// The caller, if it has signed the request with this body.
     ///
     /// # Errors
-    /// The answer to the client if it was not, or not with a key that the service still has.
-    pub(super) fn check(
+    /// What the client gets.
+    pub(super) fn check_body(
         &self,
-        service: &impl Service,
-        signed: &Signed<'_>,
+        claim: Claim<'_>,
         body: &BodyHash,
-    ) -> Result<(), ApiError> {
-        let known = known(service, signed)?;
-        signed.verify(&self.key(service, known, signed.scope()), body)
+        origin: &Origin,
+    ) -> Result<Arc<Caller>, ApiError> {
+        let Claim { signed, mut caller } = claim;
+        // A body may take long to come.
+        if !caller.is_current(|id| self.service.access_key(id)) {
+            caller = self.find(&signed, origin)?;
+        }
+        let key = caller.signing_key(signed.scope()).ok_or_else(ApiError::unrecognized_client)?;
+        match signed.verify(&key, body) {
+            Ok(()) => Ok(caller),
+            Err(error) => Err(self.rejected(caller.key_id(), origin, error)),
+        }
     }
 
-    fn key(&self, service: &impl Service, from: Arc<AccessKey>, scope: &str) -> Arc<SigningKey> {
-        let derived = || self.derived.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = derived().get(&from.id)
-            && Arc::ptr_eq(&known.from, &from)
-            && known.scope == scope
-        {
-            return Arc::clone(&known.key);
-        }
-        let key = Arc::new(SigningKey::derive(from.secret.reveal(), scope));
-        let id = from.id.clone();
-        let new = Derived { from, scope: scope.to_owned(), key: Arc::clone(&key) };
-        let mut derived = derived();
-        if derived.insert(id, new).is_none() {
-            // Those that are revoked make room.
-            derived.retain(|id, _| service.access_key(id.as_str()).is_some());
-        }
-        key
+    /// Where signatures are not checked: the caller that a request names, if there is one, so that policies can be tried out.
+    pub(super) fn claimed(
+        &self,
+        head: &Parts,
+        (client, origin): (&Client, &Origin),
+    ) -> Arc<Caller> {
+        let token = head.headers.get(super::answer::TOKEN).and_then(|token| token.to_str().ok());
+        let found = self.callers.find((client, token), |id| self.service.access_key(id), origin.at);
+        found.unwrap_or_else(|_| Arc::clone(&self.anybody))
     }
-}
 
-fn known(service: &impl Service, signed: &Signed<'_>) -> Result<Arc<AccessKey>, ApiError> {
-    service.access_key(signed.access_key()).ok_or_else(ApiError::unrecognized_client)
+    fn find(&self, signed: &Signed<'_>, origin: &Origin) -> Result<Arc<Caller>, ApiError> {
+        let credentials = (signed.access_key(), signed.token());
+        self.callers.find(credentials, |id| self.service.access_key(id), origin.at).map_err(
+            |rejection| {
+                let key = match &rejection {
+                    Rejection::Expired(caller) => caller.key_id(),
+                    Rejection::Unknown => None,
+                };
+                self.rejected(key, origin, rejection.error())
+            },
+        )
+    }
+
+    fn rejected(&self, key: Option<&str>, origin: &Origin, error: ApiError) -> ApiError {
+        self.note_rejection(key.unwrap_or(UNKNOWN), origin, error.code().name());
+        error
+    }
+
+    /// `key` must be one that the cluster has, or [`UNKNOWN`]: it becomes a label.
+    pub(super) fn note_rejection(&self, key: &str, origin: &Origin, code: &str) {
+        self.metrics.rejected(key, code);
+        if self.rejections.may_write(audit::more_rejected) {
+            audit::rejected(origin.address, key, code);
+        }
+    }
 }
 
 /// The headers of a request, to be checked.

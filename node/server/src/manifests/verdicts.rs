@@ -166,7 +166,7 @@ impl Given {
         let service = ServiceInfo {
             region: "r".to_owned(),
             account: "0".repeat(12),
-            takes_encryption: false,
+            keys: Default::default(),
         };
         let command = create_table::Input::parse(body.as_bytes())
             .and_then(|input| input.validate(&service, [0; 32], PARTITIONS))

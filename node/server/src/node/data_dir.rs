@@ -5,6 +5,7 @@
 //! DIR/FORMING    the directory is being made: nothing in it was ever acknowledged
 //! DIR/IDENTITY   format, cluster id, node id, log id, and a checksum; written once, then renamed
 //! DIR/STANDING   where a node of several stands while they form their cluster; replaced, never changed
+//! DIR/keys/      what encrypts log and store, if they are encrypted
 //! DIR/log/       the Raft log
 //! DIR/store/     the tablets
 //! ```
@@ -47,6 +48,9 @@ use identity::{FORMAT, HEADING, parse, render};
 pub use identity::{Identity, mint_node};
 pub use modes::make_private;
 pub use standing::StandingFile;
+
+/// The folder in which `dev --tls` keeps its certificates. They are made before the directory is opened.
+pub const DEV_CERTIFICATES: &str = "tls";
 
 /// A data directory, locked against other processes while this lives.
 #[derive(Debug)]
@@ -127,6 +131,17 @@ pub enum Error {
         #[source]
         source: stator_catalog::Error,
     },
+    /// The configuration does not say what the directory is.
+    #[error("{path} {}", match is_encrypted {
+        true => "is encrypted: put its keys back into `encryption`",
+        false => "was made without encryption, which cannot be added: take `encryption` out, or replace this node by one with an empty directory",
+    })]
+    Encryption {
+        /// The directory.
+        path: PathBuf,
+        /// What it is.
+        is_encrypted: bool,
+    },
     /// No node has begun there.
     #[error("{path} is the data directory of no node: check the configuration")]
     Nobody {
@@ -185,6 +200,24 @@ impl DataDir {
     /// Where the Raft log lies.
     pub fn log_path(&self) -> PathBuf {
         self.path.join("log")
+    }
+
+    /// Where its keys lie, if it is encrypted.
+    pub fn keys_path(&self) -> PathBuf {
+        self.path.join("keys")
+    }
+
+    /// Refuses a directory that is encrypted and is not to be, or the other way round.
+    ///
+    /// # Errors
+    /// What it is.
+    pub fn check_encryption(&self, is_wanted: bool) -> Result<(), Error> {
+        match self.identity.as_ref().map(|identity| identity.is_encrypted) {
+            Some(is_encrypted) if is_encrypted != is_wanted => {
+                Err(Error::Encryption { path: self.path(), is_encrypted })
+            }
+            Some(_) | None => Ok(()),
+        }
     }
 
     /// Where the tablets lie.
@@ -247,7 +280,7 @@ impl DataDir {
             refuse_foreign(&self.path)?;
             write_synced(&self.path, "FORMING", HEADING.as_bytes())?;
         }
-        for path in [self.log_path(), self.store_path()] {
+        for path in [self.log_path(), self.store_path(), self.keys_path()] {
             match fs::remove_dir_all(&path) {
                 Ok(()) => {}
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -326,7 +359,7 @@ fn refuse_foreign(path: &Path) -> Result<(), Error> {
     for entry in entries {
         let entry = entry.map_err(io_error("list", path))?;
         let name = entry.file_name();
-        let is_ours = name == "LOCK" || name == "IDENTITY.new";
+        let is_ours = name == "LOCK" || name == "IDENTITY.new" || name == DEV_CERTIFICATES;
         let is_directory = || entry.file_type().is_ok_and(|kind| kind.is_dir());
         if !(is_ours || name == "lost+found" && is_directory()) {
             let found = name.to_string_lossy().into_owned();

@@ -14,8 +14,10 @@ use stator_store::{Engine, FjallEngine, MemoryEngine};
 
 use super::Error;
 use super::data_dir::{DataDir, Identity};
+use super::encryption::{Encryption, LogCipher};
 use super::threads::{Durability, Held, Outgoing, Pace, Parts};
 use crate::cli::Storage;
+use crate::config;
 use crate::config::Repair;
 use crate::metrics::{MeteredDir, NodeMetrics};
 use crate::priority::give_way;
@@ -27,6 +29,8 @@ pub(super) struct Disk {
     pub(super) recovered: Recovered,
     engine: Arc<dyn Engine>,
     durability: Durability,
+    /// `None`: nothing is encrypted.
+    cipher: Option<LogCipher>,
     /// `None`: in memory.
     place: Option<Place>,
     began: Duration,
@@ -45,13 +49,29 @@ pub(super) const SEGMENT_BYTES: u64 = stator_log::Options::new([0; 16]).segment_
 /// What a node is if it begins here: its cluster, its id, and the name that others know it by, if there are any.
 pub(super) type Beginner = ([u8; 16], NodeId, Option<String>);
 
+/// How a disk is opened.
+pub(super) struct Options<'a> {
+    pub(super) segment_bytes: u64,
+    pub(super) memory: stator_store::Options,
+    pub(super) encryption: Option<&'a config::Encryption>,
+}
+
+impl Default for Options<'_> {
+    fn default() -> Self {
+        Self {
+            segment_bytes: SEGMENT_BYTES,
+            memory: stator_store::Options::default(),
+            encryption: None,
+        }
+    }
+}
+
 impl Disk {
     /// Opens what a node has, and returns its identity: the old one, or `beginner` from now on.
     pub(super) fn of_node(
         storage: &Storage,
         beginner: Beginner,
-        segment_bytes: u64,
-        memory: stator_store::Options,
+        options: Options<'_>,
         metrics: &NodeMetrics,
     ) -> Result<(Self, Identity, Option<DataDir>), Error> {
         let (cluster, node, name) = beginner;
@@ -62,14 +82,20 @@ impl Disk {
         let disk = match &dir {
             Some(dir) => {
                 dir.check_owner(name.as_deref().map(|name| (&cluster, name)))?;
-                Self::open(dir, segment_bytes, memory, metrics)?
+                Self::open(dir, options, metrics)?
             }
             None => Self::in_memory(metrics)?,
         };
         if let Some(identity) = dir.as_ref().and_then(DataDir::identity).cloned() {
             return Ok((disk, identity, dir));
         }
-        let identity = Identity { cluster, node, name, log: disk.recovered.id };
+        let identity = Identity {
+            cluster,
+            node,
+            name,
+            log: disk.recovered.id,
+            is_encrypted: disk.cipher.is_some(),
+        };
         if let Some(dir) = &mut dir {
             dir.formed(identity.clone())?;
         }
@@ -79,11 +105,13 @@ impl Disk {
     /// Opens what is in a data directory, or makes it.
     pub(super) fn open(
         dir: &DataDir,
-        segment_bytes: u64,
-        memory: stator_store::Options,
+        Options { segment_bytes, memory, encryption }: Options<'_>,
         metrics: &NodeMetrics,
     ) -> Result<Self, Error> {
         let began = clock::running();
+        dir.check_encryption(encryption.is_some())?;
+        let open = |config| Encryption::open(&dir.keys_path(), config, dir.identity().is_none());
+        let encryption = encryption.map(open).transpose()?;
         let expect = dir.identity().map(|identity| identity.log);
         let log_dir = MeteredDir::new(RealDir::new(dir.log_path())?, Arc::clone(&metrics.log));
         let defaults = stator_log::Options::new(random::secret());
@@ -98,13 +126,18 @@ impl Disk {
             let opened = Log::open(log_dir, log_options);
             (opened, engine.join().unwrap_or_else(|panic| resume_unwind(panic)))
         });
-        let ((log, recovered), engine) = (opened?, engine?);
+        let ((log, mut recovered), engine) = (opened?, engine?);
+        let cipher = encryption.as_ref().map(|it| it.recover(&mut recovered)).transpose()?;
         let persister = engine.persister();
         let cut = engine.cut().map(|(file, offset)| (file.to_path_buf(), offset));
         let engine = Arc::new(engine);
         let durability = Durability::Disk { persister, engine: Arc::clone(&engine) };
         let place = Some(Place { path: dir.path(), cut });
-        Ok(Self { log, recovered, engine, durability, place, began })
+        let engine = match encryption {
+            Some(encryption) => encryption.engine(engine),
+            None => engine,
+        };
+        Ok(Self { log, recovered, engine, durability, cipher, place, began })
     }
 
     /// An empty one that leaves nothing behind.
@@ -115,7 +148,7 @@ impl Disk {
             Log::open(MeteredDir::new(MemoryDir::new(), Arc::clone(&metrics.log)), log_options)?;
         let engine: Arc<dyn Engine> = Arc::new(MemoryEngine::new());
         let durability = Durability::Memory(Arc::clone(&engine));
-        Ok(Self { log, recovered, engine, durability, place: None, began })
+        Ok(Self { log, recovered, engine, durability, cipher: None, place: None, began })
     }
 
     /// What is there, for a caller that starts no replica.
@@ -132,7 +165,7 @@ impl Disk {
         (peers, held): (Outgoing, Held),
         (repair, changes): (Repair, ChangeLimits),
     ) -> Result<Parts, Error> {
-        let Self { log, recovered, engine, durability, place, began } = self;
+        let Self { log, recovered, engine, durability, cipher, place, began } = self;
         let entries: usize = recovered.groups.iter().map(|group| group.entries.len()).sum();
         let (start, replicas) = (recovered.start.0, recovered.groups.len());
         // When replicas stand for election follows from the seed: no two nodes may have the same.
@@ -170,7 +203,7 @@ impl Disk {
             );
         }
         let pace = Pace::new(repair.mib_per_second);
-        Ok(Parts { core, log, engine, durability, peers, held, pace })
+        Ok(Parts { core, log, cipher, engine, durability, peers, held, pace })
     }
 }
 

@@ -28,7 +28,7 @@ use super::answer::{Answering, decline};
 use super::ask::Others;
 use super::by_itself::Background;
 use super::data_dir::{self, DataDir, Identity, StandingFile, mint_node};
-use super::disk::{Disk, SEGMENT_BYTES};
+use super::disk::{self, Disk};
 use super::membership::{Begun, Host, Membership, Part, Progress, Registration};
 use super::threads::{Incoming, Outgoing, Storing, carry_pieces, fail_stop};
 use super::{Error, Node, Running};
@@ -67,6 +67,7 @@ pub struct Candidate {
     staleness: Duration,
     /// The shortest period of an incremental export.
     pub(crate) shortest_export: Duration,
+    audit: Arc<crate::config::Audit>,
     metrics: NodeMetrics,
 }
 
@@ -111,8 +112,9 @@ impl Candidate {
         let metrics = metrics.of_node()?;
         let (cluster, name) = (config.cluster.id, config.node.name.clone());
         let beginner = (cluster, mint_node(), Some(name.clone()));
-        let (disk, identity, dir) =
-            Disk::of_node(&config.data, beginner, SEGMENT_BYTES, config.memory.into(), &metrics)?;
+        let (memory, encryption) = (config.memory.into(), config.encryption.as_ref());
+        let options = disk::Options { memory, encryption, ..Default::default() };
+        let (disk, identity, dir) = Disk::of_node(&config.data, beginner, options, &metrics)?;
         let standing_file = dir.as_ref().map(DataDir::standing);
         let mut standing =
             standing_file.as_ref().map_or(Ok(Standing::Blank), StandingFile::read)?;
@@ -174,6 +176,7 @@ impl Candidate {
             membership,
             runtime: runtime.clone(),
             repair: config.repair,
+            audit: Arc::new(config.audit.clone()),
             changes: ChangeLimits {
                 shards: config.streams.into(),
                 lag: config.global_indexes.into(),
@@ -233,6 +236,7 @@ impl Candidate {
             (outgoing, held),
             (self.repair, self.changes),
         )?;
+        let encryption = parts.cipher.as_ref().map(|cipher| Arc::clone(&cipher.encryption));
         let (id, path) = (self.identity.node, self.dir.as_ref().map(DataDir::path));
         let (node, threads) = Node::run((id, start), parts, path, self.service, &self.metrics)?;
         let settings = Settings {
@@ -240,7 +244,12 @@ impl Candidate {
             shortest_export: self.shortest_export,
             ..node.settings
         };
-        let node = Arc::new(Node { others: Some(Arc::clone(&self.others)), settings, ..node });
+        let node = Arc::new(Node {
+            others: Some(Arc::clone(&self.others)),
+            audit: self.audit,
+            settings,
+            ..node
+        });
 
         // Nothing else has set it.
         let _ = self.node.set(Arc::downgrade(&node));
@@ -251,6 +260,7 @@ impl Candidate {
             picture: Arc::clone(&node.picture),
             space: Arc::clone(&node.space),
             core: node.events.clone(),
+            encryption,
         };
         let (pieces, stored) = std::sync::mpsc::channel();
         let thread = thread::Builder::new().name("snapshots-in".to_owned());

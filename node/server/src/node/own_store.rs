@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use stator_archive::{Bucket, MemoryBucket, Scratch, Within};
+use stator_keyring::Scrambled;
 use stator_model::object_store::CREDENTIALS;
 use stator_model::{DEFAULT_STORE, ObjectStore, StoreKind, StoreUri};
 
@@ -62,8 +63,11 @@ impl OwnStore {
 }
 
 /// Temporary files in a data directory, which have no names; in memory if there is none.
-pub(super) fn scratch(data: Option<PathBuf>) -> Scratch {
+pub(super) fn scratch(data: Option<PathBuf>, is_encrypted: bool) -> Scratch {
     match data {
+        Some(data) if is_encrypted => {
+            Arc::new(move || Ok(Box::new(Scrambled::new(tempfile::tempfile_in(&data)?))))
+        }
         Some(data) => Arc::new(move || Ok(Box::new(tempfile::tempfile_in(&data)?))),
         None => stator_archive::in_memory(),
     }

@@ -1,8 +1,10 @@
 //! Requests that clients sign for another region: that region answers them, if it accepts the clients of this one.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use stator_access::{Caller, Origin};
 use stator_coordinator::DEADLINE;
 use stator_model::{LogIndex, RemoteCluster};
 use stator_operation::Request;
@@ -11,7 +13,9 @@ use stator_protocol::ApiError;
 
 use super::Node;
 use crate::edge::{Sent, Service as _};
+use crate::permit::Permit;
 use crate::regions::{Dialler, Kind};
+use crate::{clock, random};
 
 /// How much longer than a request another region may take: the way there and back.
 const WAY: Duration = Duration::from_secs(5);
@@ -67,8 +71,19 @@ impl Node {
             }
             let ControlRequest { operation, body, .. } =
                 ControlRequest::decode_any(request).map_err(|_| ApiError::unknown_operation())?;
-            let reply =
-                self.call(Request::parse(operation, &body)?, Sent::new(operation, &body)).await?;
+            // How its client came to that region is not known here.
+            let origin =
+                Origin { address: None, is_secure: false, user_agent: None, at: clock::wall() };
+            let caller =
+                Caller::unrestricted(&self.service.account, &format!("region/{}", from.region));
+            let permit = Permit::new(
+                caller.into(),
+                origin,
+                (operation, random::label()),
+                Arc::clone(&self.audit),
+            );
+            let sent = Sent { guard: Some(&permit), ..Sent::new(operation, &body) };
+            let reply = self.call(Request::parse(operation, &body)?, sent).await?;
             String::from_utf8(reply.to_body()).map_err(|_| ApiError::internal())
         };
         ControlAnswer::Decided { index: LogIndex::default(), reply: reply.await }.encode()

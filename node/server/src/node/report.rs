@@ -112,7 +112,7 @@ impl Node {
     pub(crate) fn access_keys(&self) -> Option<AccessKeys> {
         let picture = self.picture.load();
         picture.catalog.meta()?;
-        let key = |key: &Arc<AccessKey>| api::AccessKey { id: key.id.to_string() };
+        let key = |key: &Arc<AccessKey>| stator_coordinator::operators::access_key::described(key);
         Some(AccessKeys { access_keys: picture.catalog.access_keys().map(key).collect() })
     }
 

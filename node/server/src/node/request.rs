@@ -24,7 +24,7 @@ impl Service for Node {
             Request::DescribeTable(_)
             | Request::ListTables(_)
             | Request::Look(_)
-            | Request::BackupLook(_) => Box::pin(tables::look_at(self, request)).await,
+            | Request::BackupLook(_) => Box::pin(tables::look_at(self, request, sent)).await,
         };
         result.map_err(|error| error.with_arns(|resource| self.service.arn(resource)))
     }
@@ -43,5 +43,10 @@ impl Service for Node {
 
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>> {
         self.picture.load().catalog.access_key(id).cloned()
+    }
+
+    fn roles(&self, name: &str) -> Vec<Arc<AccessKey>> {
+        let is_meant = |key: &&Arc<AccessKey>| key.grant.trust.is_some() && key.name() == name;
+        self.picture.load().catalog.access_keys().filter(is_meant).cloned().collect()
     }
 }

@@ -6,7 +6,7 @@ use stator_model::NodeId;
 use stator_replica::recover::{self, Survivor};
 
 use super::data_dir::{DataDir, identity_in};
-use super::disk::{Disk, SEGMENT_BYTES};
+use super::disk::{self, Disk};
 use super::{Error, data_dir};
 use crate::cli::Storage;
 use crate::config::Config;
@@ -32,8 +32,9 @@ impl Stopped {
         let identity = identity.ok_or_else(|| data_dir::Error::Nobody { path: path.clone() })?;
         let dir = DataDir::open(path)?;
         dir.check_owner(Some((&config.cluster.id, &config.node.name)))?;
-        let disk =
-            Disk::open(&dir, SEGMENT_BYTES, Default::default(), &Metrics::new()?.of_node()?)?;
+        let options =
+            disk::Options { encryption: config.encryption.as_ref(), ..Default::default() };
+        let disk = Disk::open(&dir, options, &Metrics::new()?.of_node()?)?;
         let (recovered, engine) = disk.into_past();
         let survivor = Survivor::new(identity.node, recovered, engine)?;
         Ok(Self { survivor, _dir: dir })

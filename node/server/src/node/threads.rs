@@ -50,6 +50,7 @@ use self::persist::PersistLoop;
 pub(super) use self::snapshots::{Storing, carry as carry_pieces};
 use self::sweep::SweepLoop;
 use super::Space;
+use super::encryption::LogCipher;
 use super::mailbox::{Sender, mailbox};
 use crate::metrics::NodeMetrics;
 
@@ -113,6 +114,8 @@ pub(super) struct Parts {
     pub(super) core: Core,
     /// The log that it was rebuilt from.
     pub(super) log: Log,
+    /// What encrypts its records, if anything does.
+    pub(super) cipher: Option<LogCipher>,
     /// The store.
     pub(super) engine: Arc<dyn Engine>,
     /// What makes the store durable.
@@ -164,7 +167,8 @@ pub(super) fn start(
     space: Arc<Space>,
     metrics: &NodeMetrics,
 ) -> std::io::Result<(Sender<Event>, Arc<Picture>, Threads)> {
-    let Parts { core, log, engine, durability, peers, held, pace } = parts;
+    let Parts { core, log, cipher, engine, durability, peers, held, pace } = parts;
+    let encryption = cipher.as_ref().map(|cipher| Arc::clone(&cipher.encryption));
     let (events, inbox) = mailbox();
     let (log_tasks, log_inbox) = mailbox();
     let (apply_tasks, apply_inbox) = mailbox();
@@ -184,6 +188,7 @@ pub(super) fn start(
     let core_events = events.clone();
     let log_loop = LogLoop {
         log,
+        cipher,
         inbox: log_inbox,
         core: core_events,
         prepare,
@@ -231,6 +236,7 @@ pub(super) fn start(
             snapshots,
             peers,
             recovered,
+            encryption,
         },
         picture: Arc::clone(&picture),
         space,

@@ -124,6 +124,11 @@ fn foreign_roots(pem: &str) -> Result<Arc<RootCertStore>, String> {
     }
 }
 
+/// What the audit log calls the holder of a certificate.
+pub(crate) fn first_uri(shown: Option<&[CertificateDer<'_>]>) -> String {
+    shown.and_then(|all| uris(all.first()?).into_iter().next()).unwrap_or_default()
+}
+
 fn uris(certificate: &CertificateDer<'_>) -> Vec<String> {
     let Ok(parsed) = webpki::EndEntityCert::try_from(certificate) else { return Vec::new() };
     parsed.valid_uri_names().map(str::to_owned).collect()
@@ -198,43 +203,61 @@ impl Tls {
 
     /// Looks at the files from time to time, for ever. `port` is whose certificates they are.
     pub(crate) async fn follow_files(self: Arc<Self>, every: Duration, port: &'static str) {
-        let mut logged = None;
-        loop {
-            tokio::time::sleep(every).await;
-            let again = Arc::clone(&self);
-            match tokio::task::spawn_blocking(move || again.refresh()).await {
-                Ok(Ok(changed)) => {
-                    logged = None;
-                    if changed {
-                        tracing::info!(port, "certificates were replaced");
-                    }
+        follow(move || self.refresh(), every, port).await;
+    }
+}
+
+/// Calls `refresh`, which returns whether certificates were replaced, again and again, and logs what it says.
+pub(crate) async fn follow(
+    refresh: impl Fn() -> Result<bool, TlsError> + Clone + Send + 'static,
+    every: Duration,
+    port: &'static str,
+) {
+    let mut logged = None;
+    loop {
+        tokio::time::sleep(every).await;
+
+        match tokio::task::spawn_blocking(refresh.clone()).await {
+            Ok(Ok(changed)) => {
+                logged = None;
+                if changed {
+                    tracing::info!(port, "certificates were replaced");
                 }
-                Ok(Err(error)) => {
-                    let text = error.to_string();
-                    if logged.as_ref() != Some(&text) {
-                        tracing::warn!(port, error = text, "certificates stay as they were");
-                        logged = Some(text);
-                    }
-                }
-                // The runtime ends.
-                Err(_) => return,
             }
+            Ok(Err(error)) => {
+                let text = error.to_string();
+                if logged.as_ref() != Some(&text) {
+                    tracing::warn!(port, error = text, "certificates stay as they were");
+                    logged = Some(text);
+                }
+            }
+            // The runtime ends.
+            Err(_) => return,
         }
     }
 }
 
 fn read(files: &TlsFiles) -> Result<[Vec<u8>; 3], TlsError> {
-    let read = |path: &Path| {
-        let error = |source| TlsError::Read { path: path.to_path_buf(), source };
-        if fs::metadata(path).map_err(error)?.len() > FILE_BYTES {
-            return Err(TlsError::TooLong { path: path.to_path_buf() });
-        }
-        fs::read(path).map_err(error)
-    };
-    Ok([read(&files.certificate)?, read(&files.key)?, read(&files.authority)?])
+    Ok([read_file(&files.certificate)?, read_file(&files.key)?, read_file(&files.authority)?])
 }
 
-fn certificates(path: &Path, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, TlsError> {
+pub(crate) fn read_file(path: &Path) -> Result<Vec<u8>, TlsError> {
+    let error = |source| TlsError::Read { path: path.to_path_buf(), source };
+    if fs::metadata(path).map_err(error)?.len() > FILE_BYTES {
+        return Err(TlsError::TooLong { path: path.to_path_buf() });
+    }
+    fs::read(path).map_err(error)
+}
+
+pub(crate) fn private_key(path: &Path, pem: &[u8]) -> Result<PrivateKeyDer<'static>, TlsError> {
+    PrivateKeyDer::from_pem_slice(pem)
+        .map_err(|_| TlsError::Pem { path: path.to_path_buf(), what: "private key" })
+}
+
+pub(crate) fn certificates(
+    path: &Path,
+    pem: &[u8],
+) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let none = || TlsError::Pem { path: path.to_path_buf(), what: "certificate" };
     let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
     all.ok().filter(|all| !all.is_empty()).ok_or_else(none)
@@ -248,8 +271,7 @@ fn load(files: &TlsFiles, bytes: [Vec<u8>; 3], wanted: &str) -> Result<Loaded, T
         let (path, wanted) = (files.certificate.clone(), wanted.to_owned());
         return Err(TlsError::Name { path, found, wanted });
     }
-    let key = PrivateKeyDer::from_pem_slice(key)
-        .map_err(|_| TlsError::Pem { path: files.key.clone(), what: "private key" })?;
+    let key = private_key(&files.key, key)?;
     let unusable = |path: &Path| {
         let path = path.to_path_buf();
         move |what: String| TlsError::Unusable { path, what }
@@ -269,7 +291,7 @@ fn load(files: &TlsFiles, bytes: [Vec<u8>; 3], wanted: &str) -> Result<Loaded, T
     Ok(Loaded { bytes, chain, key, client: Arc::new(client), server, admin })
 }
 
-fn provider() -> Arc<CryptoProvider> {
+pub(crate) fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::aws_lc_rs::default_provider())
 }
 
@@ -326,7 +348,7 @@ fn client(
 
 /// Certificates are valid by the clock that everything else goes by.
 #[derive(Debug)]
-struct Time;
+pub(crate) struct Time;
 
 impl TimeProvider for Time {
     fn current_time(&self) -> Option<UnixTime> {

@@ -13,7 +13,8 @@ use super::StartError;
 use super::signals::FirstSignal;
 use crate::admin::{self, Admin, Health, Phase};
 use crate::clock;
-use crate::edge::{Edge, Limits, Listener, Port, Service};
+use crate::config::ClientTls;
+use crate::edge::{Certificate, Edge, Limits, Listener, Port, Service};
 use crate::metrics::Metrics;
 use crate::priority::give_way;
 use crate::turns::{threads, threads_apart};
@@ -44,6 +45,8 @@ pub(super) struct Open {
     listener: Listener,
     /// Where clients are.
     pub(super) client: SocketAddr,
+    /// Where they have TLS.
+    pub(super) secure: Option<SocketAddr>,
     /// For how long they are served as before once the process is to end.
     delay: Duration,
     pub(super) admin: Admin,
@@ -80,6 +83,21 @@ impl Around {
         Ok(Self { began, limits, port, admin, health, metrics })
     }
 
+    /// Has the client port speak TLS, or adds one that does.
+    pub(super) fn secure(&mut self, tls: &ClientTls) -> Result<(), StartError> {
+        let certificate = Arc::new(Certificate::open(tls.certificate.clone(), tls.key.clone())?);
+        match tls.listen {
+            None => self.port.secure(&certificate),
+            Some(address) => {
+                let mut port = Port::take(address)
+                    .map_err(|source| StartError::bind("clientTls.listen", address, source))?;
+                port.secure(&certificate);
+                self.port.add(port);
+            }
+        }
+        Ok(())
+    }
+
     /// Lets clients in. From now on a signal must end the process properly: a task waits for it already. For `delay` after
     /// it only `/readyz` says so: load balancers send new connections until they have seen that.
     pub(super) fn open(self, delay: Duration) -> Result<Open, StartError> {
@@ -88,7 +106,7 @@ impl Around {
         let client = listener.local_addr().map_err(StartError::Threads)?;
         health.set(Phase::Ready);
         tracing::info!(address = %client, millis = clock::millis_since(began), "serving");
-        Ok(Open { listener, client, delay, admin, health, metrics })
+        Ok(Open { secure: listener.secure_addr(), listener, client, delay, admin, health, metrics })
     }
 }
 

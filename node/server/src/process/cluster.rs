@@ -19,6 +19,7 @@ use stator_admin::DeclaredTable;
 
 use super::StartError;
 use super::around::{Around, Open, listen};
+use super::dev_certificate::DevCertificate;
 use super::member::{self, Clients, Site};
 use crate::admin;
 use crate::cli::{Dev, Storage, loopback};
@@ -33,7 +34,12 @@ use crate::regions::RegionPort;
 use crate::{node, random};
 
 /// Runs the cluster until a signal ends it.
-pub(super) fn run(options: &Dev, manifests: Manifests, began: Duration) -> Result<(), StartError> {
+pub(super) fn run(
+    options: &Dev,
+    manifests: Manifests,
+    tls: Option<&DevCertificate>,
+    began: Duration,
+) -> Result<(), StartError> {
     let ports: Result<Vec<_>, _> = (0..options.nodes).map(|at| take(options, at, began)).collect();
     let ports = ports?;
     let seeds: io::Result<Vec<_>> =
@@ -43,7 +49,8 @@ pub(super) fn run(options: &Dev, manifests: Manifests, began: Duration) -> Resul
     check(&storage, options.nodes)?;
     let id = cluster(&storage, options.nodes)?;
     let names: Vec<_> = (0..options.nodes).map(name).collect();
-    let site = |(at, (around, peer)): (u8, (Around, TcpListener))| {
+    let site = |(at, (mut around, peer)): (u8, (Around, TcpListener))| {
+        tls.iter().for_each(|tls| around.port.secure(&tls.certificate));
         let name = name(at);
         let config = Config {
             cluster: Cluster { id, initial_nodes: names.clone() },
@@ -62,6 +69,9 @@ pub(super) fn run(options: &Dev, manifests: Manifests, began: Duration) -> Resul
             advertise: Advertise::default(),
             seeds: seeds.clone(),
             tls: None,
+            client_tls: None,
+            encryption: None,
+            audit: Default::default(),
             region: options.region.clone(),
             accepted_regions: Vec::new(),
             memory: Memory::SMALL,
@@ -84,7 +94,7 @@ pub(super) fn run(options: &Dev, manifests: Manifests, began: Duration) -> Resul
     let tables: Vec<DeclaredTable> = manifests.tables().cloned().collect();
     let greet = |open: &[Open]| {
         let ports: Vec<_> = open.iter().map(|it| (it.client, it.admin.address())).collect();
-        greeting(&ports, options, &tables)
+        greeting(&ports, options, tls.map(|it| &*it.authority), &tables)
     };
     member::run(sites, (manifests, node::OwnStore::of(options)), greet)
 }

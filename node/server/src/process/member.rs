@@ -13,6 +13,7 @@ use std::time::Duration;
 use futures_util::future::{join_all, try_join_all};
 use stator_admin::api::{Membership, Throughput};
 use stator_operation::ServiceInfo;
+use stator_operation::TableKeys;
 use tokio::runtime::Handle;
 
 use super::around::{Around, Open, Workers, abandon, listen, runtime};
@@ -72,7 +73,8 @@ pub(super) fn serve(options: &Serve) -> Result<(), StartError> {
     let tls = config.tls.as_ref().map(open).transpose()?;
     let protect_metrics = config.tls.as_ref().is_some_and(|tls| tls.protect_metrics);
     let guarded = admin::Options { tls, protect_metrics, ..admin::Options::default() };
-    let around = Around::new(began, client, admin, guarded)?;
+    let mut around = Around::new(began, client, admin, guarded)?;
+    config.client_tls.iter().try_for_each(|tls| around.secure(tls))?;
     let peer = listen(("listen.peer", config.listen.peer))?;
     let regions = config.listen.regions.map(|address| {
         let tls = config.tls.as_ref().map(open).transpose()?.map(Arc::new);
@@ -82,7 +84,9 @@ pub(super) fn serve(options: &Serve) -> Result<(), StartError> {
     let greeted = config.clone();
     let greet = |open: &[Open]| {
         let (config, file) = (&greeted, &options.config);
-        let greet = |it: &Open| greeting_of_member(it.client, it.admin.address(), config, file);
+        let greet = |it: &Open| {
+            greeting_of_member((it.client, it.secure), it.admin.address(), config, file)
+        };
         open.first().map(greet).unwrap_or_default()
     };
     let no_manifests = Manifests::read(Vec::new(), false)?;
@@ -169,7 +173,9 @@ pub(super) fn run(
             let edge = Edge::new(service, &config.region, limits, metrics, apart);
             edges.push(Arc::new(match clients {
                 Clients::Any { .. } => edge,
-                Clients::Signing => edge.checking_signatures(config.accepted_regions),
+                Clients::Signing => {
+                    edge.checking_signatures(config.accepted_regions).auditing(config.audit)
+                }
             }));
             open.push(around.open(delay)?);
         }
@@ -220,7 +226,14 @@ impl Member {
         let service = ServiceInfo {
             region: config.region.clone(),
             account: ACCOUNT.to_owned(),
-            takes_encryption: matches!(clients, Clients::Any { .. }),
+            keys: match clients {
+                Clients::Any { .. } => TableKeys::Any,
+                Clients::Signing => config
+                    .encryption
+                    .as_ref()
+                    .map(config::Encryption::table_keys)
+                    .unwrap_or_default(),
+            },
         };
         let client = around.port.address().map_err(StartError::Threads)?;
         let mut candidate =

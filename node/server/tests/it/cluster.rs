@@ -112,7 +112,7 @@ seeds: [{}]
             let service = ServiceInfo {
                 region: "local".to_owned(),
                 account: "0".repeat(12),
-                takes_encryption: false,
+                keys: Default::default(),
             };
             let metrics = Metrics::new().expect("names differ");
             let client = config.listen.client;

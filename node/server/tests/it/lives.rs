@@ -36,7 +36,7 @@ impl Living {
         let service = ServiceInfo {
             region: "local".to_owned(),
             account: "0".repeat(12),
-            takes_encryption: false,
+            keys: Default::default(),
         };
         let options = Options::new(Storage::Directory(directory.to_owned()), service);
         let (options, mut started) = (Options { segment_bytes: SEGMENT, ..options }, None);

@@ -3,7 +3,11 @@
 use std::num::NonZeroU32;
 
 use stator_model::scaling::AutoScaling;
-use stator_model::{Encryption, OnDemandCaps, RecoveryDays, TableClass, TableSettings, Tags};
+use stator_model::{
+    Attachment, Encryption, OnDemandCaps, RecoveryDays, ResourcePolicies, ResourcePolicy,
+    TableClass, TableSettings, Tags, UnixMillis,
+};
+use stator_policy::{Kind, Policy};
 
 use super::scaling;
 use crate::FeatureLevel;
@@ -36,6 +40,35 @@ pub(super) struct Settings {
     /// 0: no point-in-time recovery.
     #[prost(uint64, tag = "10")]
     recovery_days: u64,
+    #[prost(message, repeated, tag = "11")]
+    policies: Vec<AttachedPolicy>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct AttachedPolicy {
+    /// When the stream was enabled that it is for. Absent: it is for the table.
+    #[prost(uint64, optional, tag = "1")]
+    stream: Option<u64>,
+    #[prost(string, tag = "2")]
+    document: String,
+    #[prost(uint64, tag = "3")]
+    revision: u64,
+}
+
+impl AttachedPolicy {
+    fn of((attachment, policy): (&Attachment, &ResourcePolicy)) -> Self {
+        let stream = match attachment {
+            Attachment::Table => None,
+            Attachment::Stream(enabled) => Some(enabled.0),
+        };
+        Self { stream, document: policy.document.text().to_owned(), revision: policy.revision.0 }
+    }
+
+    fn attached(self) -> Option<(Attachment, ResourcePolicy)> {
+        let attachment = self.stream.map(UnixMillis).map_or(Attachment::Table, Attachment::Stream);
+        let document = Policy::stored(&self.document, Kind::Resource).ok()?;
+        Some((attachment, ResourcePolicy { document, revision: UnixMillis(self.revision) }))
+    }
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -56,6 +89,9 @@ pub(super) fn tags(messages: Vec<Tag>) -> Tags {
 
 /// From which level on a cluster keeps these settings: nodes of an older version would lose one that they do not know.
 pub(crate) fn level_of(settings: &TableSettings) -> FeatureLevel {
+    if !settings.policies.0.is_empty() {
+        return FeatureLevel::POLICIES;
+    }
     if settings.recovery.is_some() {
         return FeatureLevel::ARCHIVE;
     }
@@ -85,6 +121,7 @@ pub(super) fn message(settings: &TableSettings) -> Option<Settings> {
         max_partition_bytes: settings.max_partition_bytes,
         min_partitions: settings.min_partitions.map_or(0, NonZeroU32::get),
         recovery_days: settings.recovery.map_or(0, |days| days.get().into()),
+        policies: settings.policies.0.iter().map(AttachedPolicy::of).collect(),
         kms_key: match &settings.encryption {
             Encryption::Default => None,
             Encryption::Kms { key } => Some(key.clone().unwrap_or_default()),
@@ -93,7 +130,7 @@ pub(super) fn message(settings: &TableSettings) -> Option<Settings> {
     Some(message).filter(|message| *message != Settings::default())
 }
 
-/// `None` for a class that is none.
+/// `None` for a class or a policy that is none.
 pub(super) fn settings(message: Settings) -> Option<TableSettings> {
     Some(TableSettings {
         class: match message.class {
@@ -110,6 +147,9 @@ pub(super) fn settings(message: Settings) -> Option<TableSettings> {
             Some(key) => Encryption::Kms { key: Some(key).filter(|key| !key.is_empty()) },
         },
         tags: tags(message.tags),
+        policies: ResourcePolicies(
+            message.policies.into_iter().map(AttachedPolicy::attached).collect::<Option<_>>()?,
+        ),
         recovery: RecoveryDays::new(message.recovery_days),
         auto_scaling: AutoScaling(message.targets.into_iter().map(scaling::target).collect()),
     })

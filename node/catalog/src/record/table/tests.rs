@@ -290,7 +290,7 @@ fn what_cannot_be_is_refused() {
     check(&[head, b"\x18\x01"].concat(), "partition key");
     check(&[head, b"\x18\x01\x2a\x02\x10\x01"].concat(), "partition key");
     check(&[&keyed, b"\x18\x01".as_slice()].concat(), "hash secret");
-    check(&[&keyed, b"\x18\x01\x52\x02\x08\x02".as_slice()].concat(), "class");
+    check(&[&keyed, b"\x18\x01\x52\x02\x08\x02".as_slice()].concat(), "settings");
     assert_eq!(decode(ID, b""), Err(Error::Empty { record }));
     assert_eq!(decode(ID, b"\x00"), Err(Error::UnknownVersion { record, version: 0 }));
     assert_eq!(decode(ID, b"\x09"), Err(Error::UnknownVersion { record, version: 9 }));

@@ -24,7 +24,7 @@ pub(crate) const DIFFERENCES: &[(&str, &str, &str)] = &[
     (
         "CreateTable",
         "SSESpecification",
-        "taken by `stator-node dev` alone: stored and returned, and nothing is encrypted. A cluster takes `Enabled: false`",
+        "names a [key of the cluster](encryption.md#at-rest), and is refused by a cluster without keys. `stator-node dev` stores and returns it, and encrypts nothing",
     ),
     ("CreateTable", "TableClass", "stored and returned"),
     ("CreateTable", "WarmThroughput", "stored and returned"),
@@ -54,6 +54,11 @@ pub(crate) const DIFFERENCES: &[(&str, &str, &str)] = &[
     ),
     ("ListTagsOfResource", "NextToken", "not looked at: all tags of a table are one page"),
     ("ListTagsOfResource", "", "shows a change at once"),
+    (
+        "PutResourcePolicy",
+        "",
+        "counts at once, and needs no pause of 15 seconds between two changes",
+    ),
     ("RestoreTableFromBackup", "SSESpecificationOverride", "as in CreateTable"),
     ("RestoreTableFromBackup", "VectorIndexOverride", "only the empty list is taken"),
     ("RestoreTableToPointInTime", "SSESpecificationOverride", "as in CreateTable"),

@@ -85,7 +85,9 @@ async fn every_reply_is_one_write() {
     let writes = Arc::new(Mutex::new(Vec::new()));
     let input = b"POST / HTTP/1.1\r\ncontent-length: 0\r\n\r\nGET / HTTP/1.1\r\n\r\n".to_vec();
     let socket = Socket { input, writes: Arc::clone(&writes) };
-    edge.connection(socket).await.expect("ends well");
+    edge.connection(socket, Peer { address: Ipv6Addr::LOCALHOST.into(), is_secure: false })
+        .await
+        .expect("ends well");
     let writes = writes.lock().expect("no panic");
     assert_eq!(writes.len(), 2);
     let ends_with = |at: usize, end: &str| String::from_utf8_lossy(&writes[at]).ends_with(end);

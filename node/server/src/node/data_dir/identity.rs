@@ -1,7 +1,7 @@
 //! IDENTITY: whose directory it is, as a text with a checksum.
 //!
-//! Format 1 is of a node that is a cluster by itself. Format 2 is of a node of several, and has its name. Each
-//! is written where it is needed, so that a program that only knows the first still opens what is its.
+//! Format 1 is of a node that is a cluster by itself. Format 2 is of a node of several, and has its name. Format 3
+//! is the same for a directory that is encrypted. Each is written where it is needed, so that a program that only knows the first still opens what is its.
 
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use super::Error;
 use crate::random;
 
 /// The format of the directory as a whole. A later one is refused.
-pub(super) const FORMAT: u32 = 2;
+pub(super) const FORMAT: u32 = 3;
 pub(super) const HEADING: &str = "stator-node data directory";
 
 /// What IDENTITY says.
@@ -26,6 +26,8 @@ pub struct Identity {
     pub name: Option<String>,
     /// The Raft log that belongs to this directory.
     pub log: LogId,
+    /// Whether log and store are encrypted. Only a node of several can be.
+    pub is_encrypted: bool,
 }
 
 /// The id of a new node of several: drawn, because there is no node yet that could hand them out. It is below 2^63,
@@ -38,7 +40,7 @@ pub fn mint_node() -> NodeId {
 pub(super) fn render(identity: &Identity) -> String {
     let cluster = u128::from_be_bytes(identity.cluster);
     let (format, name) = match &identity.name {
-        Some(name) => (2, format!("name {name}\n")),
+        Some(name) => (2 + u32::from(identity.is_encrypted), format!("name {name}\n")),
         None => (1, String::new()),
     };
     let body = format!(
@@ -77,9 +79,13 @@ pub(super) fn parse(text: &str, path: &Path) -> Result<Identity, Error> {
     let name = field("name").map(str::to_owned);
     let has_its_name = (format >= 2) == name.is_some();
     match (cluster, node, log) {
-        (Some(cluster), Some(node), Some(log)) if has_its_name => {
-            Ok(Identity { cluster: cluster.to_be_bytes(), node: NodeId::new(node), name, log })
-        }
+        (Some(cluster), Some(node), Some(log)) if has_its_name => Ok(Identity {
+            cluster: cluster.to_be_bytes(),
+            node: NodeId::new(node),
+            name,
+            log,
+            is_encrypted: format == 3,
+        }),
         _ => Err(damaged("a field is missing or unreadable")),
     }
 }

@@ -15,7 +15,7 @@ fn open(path: &Path) -> Result<DataDir, Error> {
 
 fn identity() -> Identity {
     let log = LogId::from_bytes([9; 16]);
-    Identity { cluster: [7; 16], node: NodeId::new(1), name: None, log }
+    Identity { cluster: [7; 16], node: NodeId::new(1), name: None, log, is_encrypted: false }
 }
 
 /// Of a node of several.
@@ -136,9 +136,9 @@ fn check_flips(identity: Identity) {
 fn a_later_format_is_refused_by_number() {
     let temporary = tempfile::tempdir().unwrap();
     drop(open(temporary.path()).unwrap());
-    fs::write(temporary.path().join("IDENTITY"), format!("{HEADING}\nformat 3\nnew stuff\n"))
+    fs::write(temporary.path().join("IDENTITY"), format!("{HEADING}\nformat 4\nnew stuff\n"))
         .unwrap();
-    assert!(matches!(open(temporary.path()), Err(Error::Newer { found: 3, .. })));
+    assert!(matches!(open(temporary.path()), Err(Error::Newer { found: 4, .. })));
 }
 
 #[test]

@@ -11,6 +11,7 @@ use super::sweep::Unused;
 use super::{Picture, Space, fail_stop};
 use crate::clock;
 use crate::metrics::ReplicaMetrics;
+use crate::node::encryption::Encryption;
 use crate::node::mailbox::{Receiver, Sender};
 
 /// Events that the core takes in before it flushes, at most.
@@ -38,6 +39,8 @@ pub(super) struct Queues {
     pub(super) peers: Outgoing,
     /// Gets one message when the log is replayed, and is dropped then.
     pub(super) recovered: Option<mpsc::Sender<()>>,
+    /// Learns of tables before the log gets their replicas.
+    pub(super) encryption: Option<Arc<Encryption>>,
 }
 
 impl CoreLoop {
@@ -105,6 +108,10 @@ impl CoreLoop {
 
 impl Queues {
     fn hand_out(&mut self, output: Output, picture: &Picture) {
+        if let Some((encryption, published)) = self.encryption.as_ref().zip(output.publish.as_ref())
+        {
+            encryption.follow(&published.catalog);
+        }
         // Log before apply: an entry must never be applied that the log does not get. A closed queue
         // means that its thread failed, which has ended the process.
         if let Some(task) = output.log {

@@ -9,6 +9,7 @@ use stator_replica::{Event, LogTask};
 
 use super::{Outgoing, Picture, describe, fail_stop};
 use crate::metrics::LogMetrics;
+use crate::node::encryption::LogCipher;
 use crate::node::mailbox::{Receiver, Sender};
 use crate::priority::give_way;
 
@@ -29,6 +30,7 @@ pub(super) fn is_long(log: &Log) -> bool {
 /// The thread that owns the Raft log.
 pub(super) struct LogLoop {
     pub(super) log: Log,
+    pub(super) cipher: Option<LogCipher>,
     pub(super) inbox: Receiver<LogTask>,
     pub(super) core: Sender<Event>,
     pub(super) prepare: SyncSender<()>,
@@ -73,7 +75,10 @@ impl LogLoop {
         let mut records: Vec<Record> = Vec::new();
         let (mut release, mut send) = (None, Vec::new());
         let mut next = Some(first);
-        while let Some(task) = next {
+        while let Some(mut task) = next {
+            if let Some(Err(error)) = self.cipher.as_mut().map(|cipher| cipher.seal(&mut task)) {
+                fail_stop("a key could not be written", &error);
+            }
             if let Some(checkpoint) = &task.checkpoint {
                 self.append(&mut records)?;
                 self.log.rotate(checkpoint)?;

@@ -18,6 +18,7 @@ use super::pace::Pace;
 use super::{Picture, describe, fail_stop, readable};
 use crate::clock;
 use crate::node::Space;
+use crate::node::encryption::Encryption;
 use crate::node::mailbox::Sender;
 use crate::peer::{Lane, Message, NotSent, Peers};
 use crate::priority::give_way;
@@ -100,6 +101,7 @@ pub(in crate::node) struct Storing {
     pub(in crate::node) picture: Arc<Picture>,
     pub(in crate::node) space: Arc<Space>,
     pub(in crate::node) core: Sender<Event>,
+    pub(in crate::node) encryption: Option<Arc<Encryption>>,
 }
 
 impl Storing {
@@ -107,6 +109,10 @@ impl Storing {
     pub(in crate::node) fn run(self, pieces: &Receiver<Message>) {
         give_way();
         let mut inbox = SnapshotInbox::new(self.engine, self.start);
+        if let Some(encryption) = self.encryption {
+            inbox = inbox
+                .on_new_tablet(move |partition, tablet| encryption.receives(partition, tablet));
+        }
         for message in pieces {
             let has_room = || !self.space.is_low(clock::running());
             let is_wanted = |partition| {

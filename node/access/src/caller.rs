@@ -1,0 +1,212 @@
+//! One caller, and what is kept for it between requests: its signing key, and its rules for each table.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+
+use stator_catalog::AccessKey;
+use stator_model::{TableDescription, TableId, UnixMillis};
+use stator_operation::Kind;
+use stator_operation::permission::{Demand, Resource};
+use stator_policy::{Answer, Cause, Identity, Policies, Policy, Principal, Rules, Source, Verdict};
+use stator_protocol::ApiError;
+use stator_protocol::signature::SigningKey;
+
+use crate::context::{Origin, Request};
+use crate::session::Session;
+
+/// Rules are kept for so many tables, and for so many actions and indexes of each. Then all are made anew.
+const TABLES: usize = 256;
+const PER_TABLE: usize = 64;
+
+/// See the module.
+pub struct Caller {
+    pub(crate) principal: Principal,
+    /// Its access key, or the role of its session. `None`: it has neither, and may do everything.
+    pub(crate) key: Option<Arc<AccessKey>>,
+    pub(crate) session: Option<Session>,
+    /// That of the last day, region and service.
+    signing: Mutex<Option<(String, Arc<SigningKey>)>>,
+    tables: Mutex<BTreeMap<TableId, Kept>>,
+}
+
+/// Rules for one description of a table: any change of its policies makes another.
+#[derive(Default)]
+struct Kept {
+    of: Weak<TableDescription>,
+    rules: Vec<(&'static str, Part, Arc<Rules>)>,
+}
+
+/// The name of an index or the label of a stream that is read; empty for the table. No action reads both.
+type Part = Box<str>;
+
+impl Caller {
+    /// A caller whose credentials another has checked, or none.
+    pub fn unrestricted(account: &str, name: &str) -> Self {
+        Self::new(Principal::user(account, name), None, None)
+    }
+
+    pub(crate) fn new(
+        principal: Principal,
+        key: Option<Arc<AccessKey>>,
+        session: Option<Session>,
+    ) -> Self {
+        Self { principal, key, session, signing: Mutex::default(), tables: Mutex::default() }
+    }
+
+    /// What errors and the audit log call it.
+    pub fn arn(&self) -> &str {
+        self.principal.arn()
+    }
+
+    /// The id of its access key, or of its role.
+    pub fn key_id(&self) -> Option<&str> {
+        self.key.as_ref().map(|key| key.id.as_str())
+    }
+
+    /// The subject of the web identity, if it is a session.
+    pub fn subject(&self) -> Option<&str> {
+        self.session.as_ref().map(|session| &*session.claims.subject)
+    }
+
+    /// `aws:userid`.
+    pub fn user_id(&self) -> String {
+        match (&self.key, &self.session) {
+            (Some(role), Some(session)) => format!("{}:{}", role.id, session.claims.name),
+            (Some(key), None) => key.name().to_owned(),
+            (None, _) => self.arn().to_owned(),
+        }
+    }
+
+    /// Whether a policy of its own limits it.
+    pub fn is_restricted(&self) -> bool {
+        self.policy().is_some() || self.session.as_ref().is_some_and(|it| it.policy.is_some())
+    }
+
+    fn policy(&self) -> Option<&Policy> {
+        self.key.as_ref()?.grant.policy.as_ref()
+    }
+
+    /// Whether its access key or role is still as it was. `key` finds one as it is now.
+    pub fn is_current(&self, key: impl Fn(&str) -> Option<Arc<AccessKey>>) -> bool {
+        self.key
+            .as_ref()
+            .is_some_and(|known| key(known.id.as_str()).is_some_and(|it| Arc::ptr_eq(&it, known)))
+    }
+
+    pub(crate) fn has_expired(&self, now: UnixMillis) -> bool {
+        let of_key = self.key.as_ref().and_then(|key| key.grant.expires);
+        let of_session = self.session.as_ref().map(|session| UnixMillis(session.claims.expires));
+        of_key.into_iter().chain(of_session).any(|end| end <= now)
+    }
+
+    /// What its requests are signed with, for a [`scope`](stator_protocol::signature::Signed::scope); `None` without a secret.
+    pub fn signing_key(&self, scope: &str) -> Option<Arc<SigningKey>> {
+        if let Some((known, key)) = &*locked(&self.signing)
+            && known == scope
+        {
+            return Some(Arc::clone(key));
+        }
+        let of_session = self.session.as_ref().map(|session| &*session.secret);
+        let secret = of_session.or_else(|| Some(self.key.as_ref()?.secret.reveal()))?;
+        let key = Arc::new(SigningKey::derive(secret, scope));
+        *locked(&self.signing) = Some((scope.to_owned(), Arc::clone(&key)));
+        Some(key)
+    }
+
+    /// Decides a demand, and shows `note` the verdict and the ARN of the resource.
+    ///
+    /// # Errors
+    /// AccessDeniedException, as the service words it.
+    pub fn decide(
+        &self,
+        demand: &Demand<'_>,
+        origin: &Origin,
+        note: impl FnOnce(Verdict<'_>, &str),
+    ) -> Result<(), ApiError> {
+        let rules = self.rules(demand);
+        let verdict = rules.decide(&Request { caller: self, demand, origin });
+        if !demand.is_hypothetical() || verdict.answer != Answer::Allow {
+            note(verdict, rules.resource());
+        }
+        let (action, Cause { source, .. }) = (demand.action, verdict.cause);
+        let (article, kind) = match source {
+            Source::Identity => ("an", "identity-based"),
+            Source::Session => ("a", "session"),
+            Source::Resource => ("a", "resource-based"),
+        };
+        let why = match verdict.answer {
+            Answer::Allow => return Ok(()),
+            _ if demand.is_hypothetical() => {
+                let text = "The new resource policy will not allow you to update the resource policy in the future.";
+                return Err(ApiError::access_denied_because(text));
+            }
+            Answer::ExplicitDeny => format!("with an explicit deny in {article} {kind} policy"),
+            Answer::ImplicitDeny => format!("because no {kind} policy allows the {action} action"),
+        };
+        let (user, resource) = (self.arn(), rules.resource());
+        Err(ApiError::access_denied_because(format!(
+            "User: {user} is not authorized to perform: {action} on resource: {resource} {why}"
+        )))
+    }
+
+    fn rules(&self, demand: &Demand<'_>) -> Arc<Rules> {
+        let (table, part) =
+            match (demand.table.filter(|_| !demand.is_hypothetical()), demand.resource) {
+                (Some(table), Resource::Table(_)) => (table, ""),
+                (Some(table), Resource::Index(_, part) | Resource::Stream(_, part))
+                    if demand.kind == Kind::Read =>
+                {
+                    (table, part)
+                }
+                (None, _)
+                | (
+                    _,
+                    Resource::None
+                    | Resource::Index(..)
+                    | Resource::Stream(..)
+                    | Resource::Other(..),
+                ) => return self.new_rules(demand),
+            };
+        let is_kept = |kept: &Kept| std::ptr::eq(kept.of.as_ptr(), Arc::as_ptr(table));
+        if let Some(kept) = locked(&self.tables).get(&table.id).filter(|kept| is_kept(kept))
+            && let Some((.., rules)) =
+                kept.rules.iter().find(|it| it.0 == demand.action && *it.1 == *part)
+        {
+            return Arc::clone(rules);
+        }
+        let rules = self.new_rules(demand);
+        let mut tables = locked(&self.tables);
+        if tables.len() >= TABLES {
+            tables.clear();
+        }
+        let kept = tables.entry(table.id).or_default();
+        if !is_kept(kept) || kept.rules.len() >= PER_TABLE {
+            *kept = Kept { of: Arc::downgrade(table), rules: Vec::new() };
+        }
+        kept.rules.push((demand.action, part.into(), Arc::clone(&rules)));
+        rules
+    }
+
+    fn new_rules(&self, demand: &Demand<'_>) -> Arc<Rules> {
+        // As the root user in AWS: the way out when a policy has locked everybody out.
+        let may_remove = !self.is_restricted() && demand.action == "dynamodb:DeleteResourcePolicy";
+        let policies = Policies {
+            identity: self.policy().map_or(Identity::Unrestricted, Identity::Policy),
+            session: self.session.as_ref().and_then(|session| session.policy.as_ref()),
+            resource: demand.policy().filter(|_| !may_remove),
+        };
+        Arc::new(Rules::new(&self.principal, policies, demand.action, demand.arn()))
+    }
+}
+
+/// Without its secrets.
+impl fmt::Debug for Caller {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.arn())
+    }
+}
+
+pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,78 @@
+//! The values of the condition keys that all services of AWS have.
+
+use std::borrow::Cow;
+use std::net::IpAddr;
+
+use http::HeaderValue;
+use stator_model::UnixMillis;
+use stator_operation::permission::Demand;
+use stator_policy::{Context, Key};
+
+use crate::Caller;
+
+/// How a request came.
+#[derive(Clone, Debug)]
+pub struct Origin {
+    /// The other end of its connection; `None` if another region has forwarded it.
+    pub address: Option<IpAddr>,
+    /// Whether that connection has TLS.
+    pub is_secure: bool,
+    /// Its header `User-Agent`.
+    pub user_agent: Option<HeaderValue>,
+    /// When.
+    pub at: UnixMillis,
+}
+
+pub(crate) struct Request<'a> {
+    pub(crate) caller: &'a Caller,
+    pub(crate) demand: &'a Demand<'a>,
+    pub(crate) origin: &'a Origin,
+}
+
+impl Context for Request<'_> {
+    fn values(&self, key: &Key) -> Vec<Cow<'_, str>> {
+        let Self { caller, demand, origin } = self;
+        let session = caller.session.as_ref();
+        let value: Option<Cow<'_, str>> = match key {
+            Key::CurrentTime => Some(origin.at.to_string().into()),
+            Key::EpochTime => Some((origin.at.0 / 1000).to_string().into()),
+            Key::SecureTransport => Some(if origin.is_secure { "true" } else { "false" }.into()),
+            Key::SourceIp => {
+                origin.address.map(|address| address.to_canonical().to_string().into())
+            }
+            Key::UserAgent => {
+                origin.user_agent.as_ref().map(|it| String::from_utf8_lossy(it.as_bytes()))
+            }
+            Key::RequestedRegion => Some((&demand.service.region).into()),
+            Key::PrincipalArn => Some(caller.principal.role().unwrap_or(caller.arn()).into()),
+            Key::PrincipalAccount | Key::ResourceAccount => Some((&demand.service.account).into()),
+            Key::PrincipalType => Some(session.map_or("User", |_| "AssumedRole").into()),
+            Key::PrincipalIsAwsService | Key::ViaAwsService => Some("false".into()),
+            Key::TokenIssueTime => {
+                session.map(|it| UnixMillis(it.claims.issued).to_string().into())
+            }
+            Key::UserName => {
+                caller.key.as_ref().filter(|_| session.is_none()).map(|it| it.name().into())
+            }
+            Key::UserId => Some(caller.user_id().into()),
+            Key::PrincipalTag(tag) => {
+                return caller
+                    .key
+                    .as_ref()
+                    .map(|it| it.grant.tags.values_in_any_case(tag))
+                    .unwrap_or_default();
+            }
+            Key::PartitionKey(_)
+            | Key::Attributes
+            | Key::Select
+            | Key::ReturnValues
+            | Key::ReturnConsumedCapacity
+            | Key::EnclosingOperation
+            | Key::FullTableScan
+            | Key::TagKeys
+            | Key::ResourceTag(_)
+            | Key::RequestTag(_) => return demand.values(key),
+        };
+        value.into_iter().collect()
+    }
+}

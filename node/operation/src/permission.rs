@@ -1,0 +1,143 @@
+//! What a request needs permission for: its [`Demand`]s, each an action on a resource. docs/permissions.md lists them.
+//!
+//! IMPORTANT: a request about items is judged against the very catalog that it is then validated against. Without its table no
+//! partition key is known, and `ForAllValues` holds for no values.
+
+mod control;
+mod facts;
+mod items;
+
+use std::borrow::Cow;
+use std::fmt;
+use std::sync::Arc;
+
+use stator_catalog::Catalog;
+use stator_model::TableDescription;
+use stator_policy::{Key, Policy};
+use stator_protocol::ApiError;
+
+pub(crate) use self::facts::Facts;
+pub(crate) use self::items::{returned, selected};
+use crate::{Kind, ServiceInfo, resource_policy};
+
+/// What decides the demands of one request.
+pub trait Guard: Sync + fmt::Debug {
+    /// Whether it has to see demands on items even where no resource has a policy.
+    fn watches_items(&self) -> bool;
+
+    /// # Errors
+    /// AccessDeniedException, if the caller may not do this.
+    fn check(&self, demand: &Demand<'_>) -> Result<(), ApiError>;
+}
+
+/// A resource of this cluster, with the name of its table first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Resource<'a> {
+    /// The action is about no resource.
+    None,
+    /// A table.
+    Table(&'a str),
+    /// An index, by its name.
+    Index(&'a str, &'a str),
+    /// A stream, by its label.
+    Stream(&'a str, &'a str),
+    /// A backup, an export or an import, by the end of its ARN.
+    Other(&'a str, &'a str),
+}
+
+/// One action on one resource.
+pub struct Demand<'a> {
+    /// Such as `dynamodb:GetItem`.
+    pub action: &'static str,
+    /// Whether it reads items, writes items, or is about tables.
+    pub kind: Kind,
+    /// What it is about.
+    pub resource: Resource<'a>,
+    /// The table of that, if there is one of this name.
+    pub table: Option<&'a Arc<TableDescription>>,
+    /// Where this is.
+    pub service: &'a ServiceInfo,
+    facts: &'a Facts<'a>,
+}
+
+/// Puts demands to a guard.
+#[derive(Clone, Copy)]
+pub struct Judge<'a> {
+    /// The tables that there are.
+    pub catalog: &'a Catalog,
+    /// Where this is.
+    pub service: &'a ServiceInfo,
+    /// What decides.
+    pub guard: &'a dyn Guard,
+}
+
+impl<'a> Resource<'a> {
+    /// The name of its table.
+    pub const fn table(self) -> Option<&'a str> {
+        match self {
+            Self::None => None,
+            Self::Table(table)
+            | Self::Index(table, _)
+            | Self::Stream(table, _)
+            | Self::Other(table, _) => Some(table),
+        }
+    }
+
+    pub(crate) fn of_page(table: &'a str, index: Option<&'a str>) -> Self {
+        index.map_or(Self::Table(table), |index| Self::Index(table, index))
+    }
+
+    /// That of an ARN with `:table/NAME/` in it.
+    fn of_arn(arn: &'a str) -> Self {
+        let parts = crate::table::Arn::parse(arn)
+            .and_then(|arn| arn.resource.strip_prefix("table/")?.split_once('/'));
+        parts.map_or(Self::None, |(table, rest)| Self::Other(table, rest))
+    }
+}
+
+impl Demand<'_> {
+    /// The ARN of the resource, or `*`.
+    pub fn arn(&self) -> String {
+        self.service.arn(&match self.resource {
+            Resource::None => return "*".to_owned(),
+            Resource::Table(table) => format!("table/{table}"),
+            Resource::Index(table, index) => format!("table/{table}/index/{index}"),
+            Resource::Stream(table, label) => format!("table/{table}/stream/{label}"),
+            Resource::Other(table, rest) => format!("table/{table}/{rest}"),
+        })
+    }
+
+    /// The resource policy that has a say.
+    pub fn policy(&self) -> Option<&Policy> {
+        let stream = match self.resource {
+            _ if self.is_hypothetical() => return self.facts.proposed,
+            Resource::None | Resource::Other(..) => return None,
+            Resource::Table(_) | Resource::Index(..) => None,
+            Resource::Stream(_, label) => Some(label),
+        };
+        let table = self.table?;
+        table.settings.policies.document(resource_policy::attachment(table, stream)?)
+    }
+
+    /// Whether it asks what the caller could do once its new policy is attached.
+    pub const fn is_hypothetical(&self) -> bool {
+        self.facts.proposed.is_some()
+    }
+
+    /// The values of a condition key, as far as the request and its table give them.
+    pub fn values(&self, key: &Key) -> Vec<Cow<'_, str>> {
+        self.facts.values(key, self.table)
+    }
+}
+
+impl Judge<'_> {
+    pub(crate) fn ask(
+        self,
+        (action, kind): (&'static str, Kind),
+        resource: Resource<'_>,
+        facts: &Facts<'_>,
+    ) -> Result<(), ApiError> {
+        let table = resource.table().and_then(|name| self.catalog.table_by_name(name));
+        self.guard.check(&Demand { action, kind, resource, table, service: self.service, facts })
+    }
+}

@@ -1,0 +1,85 @@
+//! What one request may do: asks the policies of its caller, and writes the audit log.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use stator_access::{Caller, Origin};
+use stator_operation::Operation;
+use stator_operation::permission::{Demand, Guard};
+use stator_policy::{Answer, Cause, Source, Verdict};
+use stator_protocol::ApiError;
+use stator_protocol::reply::request_id;
+
+use crate::audit;
+use crate::config::Audit;
+
+/// See the module.
+#[derive(Debug)]
+pub(crate) struct Permit {
+    caller: Arc<Caller>,
+    origin: Origin,
+    operation: Operation,
+    /// What the id of the request is made of.
+    label: [u8; 32],
+    audit: Arc<Audit>,
+    /// Action, resource and answer of each line so far. A transaction may ask for the same a hundred times.
+    written: Mutex<Vec<(&'static str, String, Answer)>>,
+}
+
+impl Permit {
+    pub(crate) fn new(
+        caller: Arc<Caller>,
+        origin: Origin,
+        (operation, label): (Operation, [u8; 32]),
+        audit: Arc<Audit>,
+    ) -> Self {
+        Self { caller, origin, operation, label, audit, written: Mutex::default() }
+    }
+
+    /// Whether another region may answer the request. That knows nothing of the policies here.
+    ///
+    /// # Errors
+    /// AccessDeniedException.
+    pub(crate) fn forward(&self, region: &str) -> Result<(), ApiError> {
+        let (spec, is_denied) = (self.operation.spec(), self.caller.is_restricted());
+        if self.audit.has(spec.kind, "") || self.audit.has_items() {
+            let answer = if is_denied { Answer::ImplicitDeny } else { Answer::Allow };
+            let verdict =
+                Verdict { answer, cause: Cause { source: Source::Identity, statement: None } };
+            self.write(spec.action, &format!("region/{region}"), verdict);
+        }
+        if !is_denied {
+            return Ok(());
+        }
+        Err(ApiError::access_denied_because(format!(
+            "User: {} has a policy, and so is not forwarded to region {region}: sign for the region of this endpoint",
+            self.caller.arn()
+        )))
+    }
+
+    fn write(&self, action: &'static str, resource: &str, verdict: Verdict<'_>) {
+        let (line, mut written) = (
+            (action, resource.to_owned(), verdict.answer),
+            self.written.lock().unwrap_or_else(PoisonError::into_inner),
+        );
+        if !written.contains(&line) {
+            written.push(line);
+            let (id, operation) = (request_id(&self.label), self.operation.spec().name);
+            audit::Request { id: &id, operation, caller: &self.caller, origin: &self.origin }
+                .decided(action, resource, verdict);
+        }
+    }
+}
+
+impl Guard for Permit {
+    fn watches_items(&self) -> bool {
+        self.caller.is_restricted() || self.audit.has_items()
+    }
+
+    fn check(&self, demand: &Demand<'_>) -> Result<(), ApiError> {
+        self.caller.decide(demand, &self.origin, |verdict, resource| {
+            if self.audit.has(demand.kind, demand.resource.table().unwrap_or_default()) {
+                self.write(demand.action, resource, verdict);
+            }
+        })
+    }
+}
