@@ -46,8 +46,13 @@ pub struct Question {
 
 impl Question {
     fn values_of(&self, key: &str) -> &[String] {
-        let key = key.to_lowercase();
-        let entry = self.context.iter().find(|(name, _)| name.to_lowercase() == key);
+        // This key has two names.
+        let plain =
+            |name: &str| name.to_lowercase().replace(":firstpartitionkeyvalues", ":leadingkeys");
+        let entry = self
+            .context
+            .iter()
+            .find(|(name, values)| plain(name) == plain(key) && !values.is_empty());
         entry.map_or(&[], |(_, values)| values)
     }
 }

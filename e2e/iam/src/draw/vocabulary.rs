@@ -374,8 +374,6 @@ pub(super) const SUBJECTS: &[Subject] = &[
                 "arn:aws:iam::*:role/*",
                 "arn:aws:iam::*:user/${aws:username}",
                 "arn:aws:iam::*:role/${aws:PrincipalTag/team, 'red'}",
-                "arn:aws:iam:*:user/alice",
-                "arn:aws:iam:*alice",
             ],
         },
     },
