@@ -46,7 +46,7 @@ const AMZ_DATE: HeaderName = HeaderName::from_static("x-amz-date");
 impl<S: Service> Edge<S> {
     /// Reads a request to its end and answers it.
     pub(super) async fn answer(
-        self: Arc<Self>,
+        self: &Arc<Self>,
         request: Request<Incoming>,
         peer: Peer,
     ) -> Response<Full<ReplyBytes>> {
@@ -227,7 +227,7 @@ impl<S: Service> Edge<S> {
                 edge.call(request, Sent { operation, body: &body, tried, guard: Some(&permit) })
                     .await
             };
-            self.apart.work(client, patience, work).await
+            Box::pin(self.apart.work(client, patience, work)).await
         } else {
             let work = self.call(request, Sent { operation, body, tried, guard: Some(&permit) });
             match may_answer_much {

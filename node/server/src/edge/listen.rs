@@ -227,10 +227,14 @@ impl<S: Service> Edge<S> {
         Io: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
         let guard = Guard::new(io, Arc::clone(&self.limits), Arc::clone(&self.metrics));
-        let edge = Arc::clone(self);
+        // Behind one pointer: with the peer among its captures, the whole future of each request is copied.
+        let shared = Arc::new((Arc::clone(self), peer));
         let service = service_fn(move |request| {
-            let edge = Arc::clone(&edge);
-            async move { Ok::<_, Infallible>(edge.answer(request, peer).await) }
+            let shared = Arc::clone(&shared);
+            async move {
+                let (edge, peer) = &*shared;
+                Ok::<_, Infallible>(edge.answer(request, *peer).await)
+            }
         });
         builder().serve_connection(TokioIo::new(guard), service)
     }
