@@ -4,7 +4,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use kube::api::{DeleteParams, LogParams, PostParams};
 use kube::runtime::wait::conditions::is_pod_running;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::namespace::{Namespace, table};
 use crate::step::step;
@@ -50,6 +50,17 @@ impl App {
         task: &str,
         variables: &[(&str, &str)],
     ) -> Self {
+        let from = json!({"secretRef": {"name": SECRET}});
+        Self::start_from(namespace, [table, task], (from, None), variables).await
+    }
+
+    /// The same with the variables of this Secret or ConfigMap, and with a token of its ServiceAccount for this audience.
+    pub(crate) async fn start_from(
+        namespace: &Namespace,
+        arguments: [&str; 2],
+        (from, audience): (Value, Option<&str>),
+        variables: &[(&str, &str)],
+    ) -> Self {
         let image =
             std::env::var("STATOR_APP_IMAGE").unwrap_or_else(|_| "stator.dev/app:test".to_owned());
         let variables: Vec<_> =
@@ -58,12 +69,14 @@ impl App {
             "metadata": {"generateName": "app-"},
             "spec": {
                 "restartPolicy": "Never",
+                "volumes": [{"name": "token", "projected": {"sources": [{"serviceAccountToken": {"audience": audience, "path": "token"}}]}}],
                 "securityContext": {"runAsNonRoot": true, "runAsUser": 65532, "seccompProfile": {"type": "RuntimeDefault"}},
                 "containers": [{
                     "name": "app",
                     "image": image,
-                    "args": [table, task],
-                    "envFrom": [{"secretRef": {"name": SECRET}}],
+                    "args": arguments,
+                    "envFrom": [from],
+                    "volumeMounts": [{"name": "token", "mountPath": "/var/run/secrets/stator.dev"}],
                     "env": variables,
                     "securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}},
                 }],

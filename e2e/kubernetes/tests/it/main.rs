@@ -30,4 +30,5 @@ mod pool;
 mod pool_rules;
 mod regions;
 mod released;
+mod security;
 mod step;
