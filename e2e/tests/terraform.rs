@@ -1,4 +1,4 @@
-//! Terraform and its provider for AWS, unmodified, manage tables, their recovery, auto-scaling and replicas. `make test` leaves it out, for both have to be
+//! Terraform and its provider for AWS, unmodified, manage tables, their recovery, auto-scaling, policies and replicas. `make test` leaves it out, for both have to be
 //! installed first: `.ci/accept terraform` does that.
 
 use std::env;
@@ -65,7 +65,7 @@ async fn terraform_creates_changes_and_deletes_scaled_tables_and_then_plans_noth
     let terraform = async |arguments: &[&str], units: &str| {
         program.run(arguments, &[("stage", units), ("units", units)]).await
     };
-    for (units, done) in [("10", "7 added, 0 changed"), ("5", "0 added, 6 changed")] {
+    for (units, done) in [("10", "8 added, 0 changed"), ("5", "0 added, 7 changed")] {
         let printed = terraform(&["apply", "-auto-approve"], units).await;
         assert!(printed.contains(done), "{printed}");
         terraform(&["plan", "-detailed-exitcode"], units).await;
@@ -87,9 +87,12 @@ async fn terraform_creates_changes_and_deletes_scaled_tables_and_then_plans_noth
     let described = described.continuous_backups_description.unwrap();
     let recovery = described.point_in_time_recovery_description.unwrap();
     assert_eq!(recovery.recovery_period_in_days, Some(5));
+    let events = "arn:aws:dynamodb:us-east-1:000000000000:table/events";
+    let policy = client.get_resource_policy().resource_arn(events).send().await.unwrap().policy;
+    assert!(policy.unwrap().contains("user/reports-5"));
     terraform(&["destroy", "-auto-approve"], "5").await;
     assert!(client.list_tables().send().await.unwrap().table_names().is_empty());
-    evidence("terraform", &[("resources", &7), ("planned_after_apply", &0)]);
+    evidence("terraform", &[("resources", &8), ("planned_after_apply", &0)]);
     cluster.assert_sound();
 }
 

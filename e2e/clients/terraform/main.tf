@@ -7,10 +7,7 @@ terraform {
 }
 
 provider "aws" {
-  # There is no STS, no IAM and no EC2.
-  skip_credentials_validation = true
-  skip_requesting_account_id  = true
-  skip_metadata_api_check     = true
+  skip_metadata_api_check = true
 
   default_tags {
     tags = { stage = var.stage }
@@ -103,6 +100,24 @@ resource "aws_appautoscaling_policy" "orders" {
       predefined_metric_type = "DynamoDB${local.scaled[each.key].kind}CapacityUtilization"
     }
   }
+}
+
+data "aws_iam_policy_document" "events" {
+  statement {
+    effect    = "Deny"
+    actions   = ["dynamodb:Scan", "dynamodb:DeleteItem"]
+    resources = [aws_dynamodb_table.events.arn]
+
+    principals {
+      type        = "AWS"
+      identifiers = ["arn:aws:iam::000000000000:user/reports-${var.stage}"]
+    }
+  }
+}
+
+resource "aws_dynamodb_resource_policy" "events" {
+  resource_arn = aws_dynamodb_table.events.arn
+  policy       = data.aws_iam_policy_document.events.json
 }
 
 resource "aws_dynamodb_table_export" "orders" {
