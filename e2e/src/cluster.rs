@@ -429,13 +429,22 @@ impl Cluster {
     /// # Panics
     /// If the member does not run, expects TLS, or has no such metric.
     pub async fn metric(&self, at: usize, name: &str) -> f64 {
+        let page = self.metrics(at).await;
+        let value = |line: &str| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok();
+        page.lines().find_map(value).unwrap_or_else(|| panic!("no {name} in:\n{page}"))
+    }
+
+    /// All metrics of a member.
+    ///
+    /// # Panics
+    /// If it does not answer.
+    pub async fn metrics(&self, at: usize) -> String {
         let address = self.members.get(at).expect("the cluster has this member").address;
         let mut stream = TcpStream::connect((address, ADMIN_PORT)).await.expect("the node runs");
         stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await.expect("it is read");
         let mut page = String::new();
         stream.read_to_string(&mut page).await.expect("the node answers");
-        let value = |line: &str| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok();
-        page.lines().find_map(value).unwrap_or_else(|| panic!("no {name} in:\n{page}"))
+        page
     }
 
     /// Fails if a process panicked, or ended by itself.
@@ -537,13 +546,17 @@ fn configuration(at: usize, addresses: &[Ipv4Addr], data: &Path, home: Option<&H
     let id = home.map_or(CLUSTER, |home| &home.id);
     let port = home.map(|_| format!(", regions: \"{address}:{REGIONS_PORT}\"")).unwrap_or_default();
     let region = home.map(|home| format!("region: {}\n", home.region)).unwrap_or_default();
+    // So any test of a cluster can be run on encrypted disks.
+    let keys =
+        |folder| format!("encryption: {{keys: [{{name: cluster, folder: \"{folder}\"}}]}}\n");
+    let encryption = std::env::var("STATOR_KEY_FOLDER").map(keys).unwrap_or_default();
     format!(
         "cluster: {{id: {id}, initialNodes: [{names}]}}\n\
          node: {{name: {name}, zone: zone-{at}, pool: default}}\n\
          data: \"{data}\"\n\
          listen: {{client: \"{address}:{CLIENT_PORT}\", peer: \"{address}:{PEER_PORT}\", \
          admin: \"{address}:{ADMIN_PORT}\"{port}}}\n\
-         seeds: [{seeds}]\n{region}",
+         seeds: [{seeds}]\n{region}{encryption}",
         name = name(at),
         names = names.join(", "),
         data = data.display(),

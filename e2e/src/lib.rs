@@ -14,11 +14,13 @@ pub mod consumer;
 pub mod disk;
 #[cfg(target_os = "linux")]
 pub mod effort;
+pub mod encryption;
 pub mod network;
 pub mod oracle;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub mod partitions;
 pub mod power_loss;
+pub mod provider;
 pub mod random;
 pub mod regions;
 pub mod run;

@@ -13,8 +13,8 @@ use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdout, Command};
 
-/// What a node prints on standard output once it serves, before the address.
-const READY: &str = "stator-node listening on http://";
+/// What a node prints on standard output once it serves, before its URL.
+const READY: &str = "stator-node listening on ";
 
 /// How long a node may take from its start until it serves. Recovery of a test's few megabytes takes
 /// a fraction of a second; the rest is for a machine that is busy with other things.
@@ -294,7 +294,9 @@ impl Starting {
     /// Waits until it serves and returns its address; `None` if its output ends before.
     async fn ready(&mut self) -> Option<SocketAddr> {
         while let Some(line) = self.lines.next_line().await.expect("its output is UTF-8") {
-            if let Some(address) = line.strip_prefix(READY) {
+            if let Some((_, address)) =
+                line.strip_prefix(READY).and_then(|url| url.split_once("://"))
+            {
                 return Some(address.parse().expect("the node prints the address it serves"));
             }
         }

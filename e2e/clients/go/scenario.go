@@ -297,7 +297,7 @@ func transactions(db *dynamodb.Client) {
 		}},
 	}
 	first := &dynamodb.TransactWriteItemsInput{
-		TransactItems: actions, ClientRequestToken: aws.String("first"),
+		TransactItems: actions, ClientRequestToken: aws.String(fmt.Sprint("run-", os.Getpid())),
 		ReturnConsumedCapacity: types.ReturnConsumedCapacityTotal,
 	}
 	check("transaction", must(db.TransactWriteItems(ctx, first)).ConsumedCapacity[0].WriteCapacityUnits, aws.Float64(4))

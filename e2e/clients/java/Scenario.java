@@ -270,7 +270,7 @@ public final class Scenario {
                 .returnValuesOnConditionCheckFailure(ReturnValuesOnConditionCheckFailure.ALL_OLD)).build();
         var first = TransactWriteItemsRequest.builder()
                 .transactItems(sell, create)
-                .clientRequestToken("first")
+                .clientRequestToken("run-" + ProcessHandle.current().pid())
                 .returnConsumedCapacity(ReturnConsumedCapacity.TOTAL)
                 .build();
         check("transaction", db.transactWriteItems(first).consumedCapacity().get(0).writeCapacityUnits(), 4.0);
@@ -388,7 +388,7 @@ public final class Scenario {
                 .addUpdateItem(table, bob)
                 .addConditionCheck(table, ConditionCheck.builder()
                         .key(cy.key()).conditionExpression(absent).build())
-                .clientRequestToken("beans")
+                .clientRequestToken("beans-" + ProcessHandle.current().pid())
                 .build();
         enhanced.transactWriteItems(first);
         enhanced.transactWriteItems(first);

@@ -58,6 +58,17 @@ pub(crate) async fn output_of(
     endpoint: &str,
     (id, secret): (&str, &str),
 ) -> (String, String) {
+    let key = [("AWS_ACCESS_KEY_ID", id), ("AWS_SECRET_ACCESS_KEY", secret)];
+    output_with(program, arguments, endpoint, &key).await
+}
+
+/// The same with the credentials that these variables lead to.
+pub(crate) async fn output_with(
+    program: &Path,
+    arguments: &[&str],
+    endpoint: &str,
+    variables: &[(&str, &str)],
+) -> (String, String) {
     let programs = client_programs();
     let path = env::join_paths(
         std::iter::once(programs.clone())
@@ -68,8 +79,6 @@ pub(crate) async fn output_of(
         .args(arguments)
         .env("PATH", path.expect("no folder has a colon in its name"))
         .env("AWS_ENDPOINT_URL", endpoint)
-        .env("AWS_ACCESS_KEY_ID", id)
-        .env("AWS_SECRET_ACCESS_KEY", secret)
         // The older clients know the first name, the newer ones the second.
         .env("AWS_DEFAULT_REGION", "us-east-1")
         .env("AWS_REGION", "us-east-1")
@@ -78,7 +87,11 @@ pub(crate) async fn output_of(
         .env("AWS_SHARED_CREDENTIALS_FILE", "/dev/null")
         .env("PYTHONDONTWRITEBYTECODE", "1")
         .env_remove("AWS_PROFILE")
+        .env("AWS_EC2_METADATA_DISABLED", "true")
+        .env_remove("AWS_ACCESS_KEY_ID")
+        .env_remove("AWS_SECRET_ACCESS_KEY")
         .env_remove("AWS_SESSION_TOKEN")
+        .envs(variables.iter().copied())
         .kill_on_drop(true);
     let output = tokio::time::timeout(LIMIT, command.output());
     let output = output.await.expect("the scenario ends in time").expect("it can be started");

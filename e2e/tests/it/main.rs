@@ -3,12 +3,14 @@
 mod access_keys;
 mod at_once;
 mod backups;
+mod client_tls;
 mod clients;
 mod cluster;
 mod costly;
 mod crash;
 mod damage;
 mod disk;
+mod encryption;
 mod errors;
 mod full_disks;
 mod global_indexes;
@@ -23,6 +25,7 @@ mod object_stores;
 mod one_process;
 mod packages;
 mod pages;
+mod permissions;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod power_loss;
 mod random_operations;
