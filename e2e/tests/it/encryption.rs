@@ -13,6 +13,7 @@ use stator_e2e::encryption::{
 };
 use stator_e2e::run::evidence;
 use stator_e2e::wait::until_ok;
+use stator_e2e::writers::{Writers, put};
 use tempfile::TempDir;
 
 use crate::clients::{client_programs, output_of};
@@ -162,6 +163,28 @@ async fn a_lost_disk_shows_nothing_that_was_written_and_neither_do_logs_and_metr
             ("in_logs_and_metrics", &0),
         ],
     );
+}
+
+/// The checkpoint that begins a segment repeats entries.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn nodes_that_are_killed_in_a_later_segment_of_the_log_show_nothing_and_lose_nothing() {
+    let ((_keys, configuration), [.., text]) = (keys(), WRITTEN);
+    let mut cluster = Cluster::start_configured(3, &configuration).await;
+    let client = cluster.retrying_client();
+    make_table_under(&client, "notes", "cluster").await;
+    let writer = client.clone();
+    let marked = move |at| {
+        put(&writer, "notes", (at + 2, 0), 4).item("mark", AttributeValue::S(text.to_owned()))
+    };
+    // The first segment has 1 MiB.
+    let written = Writers::begin(1_000, marked).next(600).await.written;
+    cluster.kill_all().await;
+    assert!((0..3).all(|at| readable(&cluster.data(at), &[text]).is_empty()));
+    cluster.start_all_again().await;
+    let scan = client.scan().table_name("notes").consistent_read(true).into_paginator();
+    let found = scan.items().send().try_collect().await.unwrap().len();
+    assert!(written > 300 && found as u64 > written, "{found} of {written}");
+    cluster.assert_sound();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

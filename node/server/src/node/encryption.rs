@@ -135,6 +135,10 @@ impl LogCipher {
         let mut keys = self.encryption.keyring.keys();
         for group in task.checkpoint.iter_mut().flat_map(|checkpoint| &mut checkpoint.groups) {
             group.state = keys.encrypt(None, &of_state(group.group), &group.state).into();
+            for entry in &mut group.entries {
+                let place = of_entry(group.group, entry.term, entry.index);
+                entry.body = keys.encrypt(Some(group.tablet), &place, &entry.body).into();
+            }
         }
         for record in &mut task.records {
             match record {
