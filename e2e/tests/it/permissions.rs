@@ -91,13 +91,13 @@ async fn policies_count_on_every_node_outlive_them_all_and_are_audited() {
     until_answered(&cluster, 3, Some(&implicit)).await;
     put(&client, "orders", (1, 1), 1).send().await.unwrap();
 
-    let nobody = attach.policy(document(
+    let deny_all = attach.policy(document(
         &json!({"Effect": "Deny", "Principal": "*", "Action": "dynamodb:*", "Resource": ORDERS}),
     ));
     let warning =
         "The new resource policy will not allow you to update the resource policy in the future.";
-    assert_refused(nobody.clone().send().await, DENIED, warning);
-    nobody.confirm_remove_self_resource_access(true).send().await.unwrap();
+    assert_refused(deny_all.clone().send().await, DENIED, warning);
+    deny_all.confirm_remove_self_resource_access(true).send().await.unwrap();
     let describe = client.describe_table().table_name("orders");
     eventually("all to be locked out", LIMIT, async || {
         describe.clone().send().await.err().filter(|it| it.code() == Some(DENIED))

@@ -189,7 +189,7 @@ impl Caller {
     }
 
     fn new_rules(&self, demand: &Demand<'_>) -> Arc<Rules> {
-        // As the root user in AWS: the way out when a policy has locked everybody out.
+        // As the root user in AWS: a policy that denies all clients can still be deleted.
         let may_remove = !self.is_restricted() && demand.action == "dynamodb:DeleteResourcePolicy";
         let policies = Policies {
             identity: self.policy().map_or(Identity::Unrestricted, Identity::Policy),
