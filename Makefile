@@ -60,7 +60,7 @@ soak: clients ## Repeat the crash test and random operations with new seeds unti
 
 MINUTES ?= 5
 .PHONY: fuzz
-fuzz: ## Fuzz every reader of foreign bytes, guided by coverage, each for MINUTES=5
+fuzz: ## Fuzz readers of foreign bytes, guided by coverage, each for MINUTES=5
 	@.ci/fuzz each $(MINUTES)
 
 .PHONY: bench
