@@ -228,12 +228,19 @@ fn a_node_is_let_in_though_silent_streams_have_taken_all_places() {
     drop(silent);
 }
 
+/// A node that dials this listener only once: a second try would replace the trouble of the first.
+fn dialling_once(listener: &TcpListener) -> Node {
+    let seeds = vec![listener.local_addr().expect("the stream works").to_string()];
+    let hour = Duration::from_hours(1);
+    let limits = Limits { hello_time: hour, first_pause: hour, longest_pause: hour, ..quick() };
+    Plan { seeds, limits, ..Plan::new(1) }.start()
+}
+
 /// Five seconds of nothing end a stream.
 #[test]
 fn a_node_that_falls_silent_is_down() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("the stream works");
-    let seeds = vec![listener.local_addr().expect("the stream works").to_string()];
-    let mut one = Plan { seeds, ..Plan::new(1) }.start();
+    let mut one = dialling_once(&listener);
     let answering = std::thread::spawn(move || {
         let mut streams = Vec::new();
         for _ in Lane::ALL {
@@ -254,8 +261,7 @@ fn a_node_that_falls_silent_is_down() {
 #[test]
 fn another_lane_in_the_answer_is_refused() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("the stream works");
-    let seeds = vec![listener.local_addr().expect("the stream works").to_string()];
-    let one = Plan { seeds, ..Plan::new(1) }.start();
+    let one = dialling_once(&listener);
     let (mut tcp, _) = listener.accept().expect("the stream works");
     read_hello(&mut tcp);
     tcp.write_all(&hello(2)).expect("the stream works");
