@@ -30,8 +30,8 @@ const BATCHES_AT_ONCE: usize = 4;
 const PHASES: [&str; 5] = ["written", "archived", "restored", "exported", "imported"];
 /// So little that the smaller table fills it too. Else the larger one would only show how large the caches are.
 const STORE_MEMORY: &str = "memory: {cacheMib: 8, writeBufferMib: 32}\n";
-/// By how much a peak may be higher, in MiB: a longer run has more occasions for one.
-const MARGIN: u64 = 64;
+/// By how much a peak may be higher, in MiB: equal runs differ by more.
+const MARGIN: u64 = 32;
 
 async fn fill(client: &Client, megabytes: u64) -> Digest {
     let (mut digest, mut batches) = (Digest::default(), JoinSet::new());
@@ -142,7 +142,11 @@ async fn peaks(megabytes: u64) -> Vec<u64> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_table_ten_times_as_large_takes_about_the_same_memory() {
     let sizes = [cases(MEGABYTES), 10 * cases(MEGABYTES)];
-    let (small, large) = (peaks(sizes[0]).await, peaks(sizes[1]).await);
+    // A longer run has more occasions for a peak. So both sizes do the same work: the smaller one ten times.
+    let (large, mut small) = (peaks(sizes[1]).await, vec![0; PHASES.len()]);
+    for _ in 0..10 {
+        small = small.into_iter().zip(peaks(sizes[0]).await).map(|(a, b)| a.max(b)).collect();
+    }
     for (size, peaks) in sizes.iter().zip([&small, &large]) {
         let peaks: Vec<_> = peaks.iter().map(u64::to_string).collect();
         let figure = format!("MiB_for_{size}_MB_{}", PHASES.join("/"));
