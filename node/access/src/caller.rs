@@ -1,5 +1,6 @@
 //! One caller, and what is kept for it between requests: its signing key, and its rules for each table.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -28,6 +29,15 @@ pub struct Caller {
     /// That of the last day, region and service.
     signing: Mutex<Option<(String, Arc<SigningKey>)>>,
     tables: Mutex<BTreeMap<TableId, Kept>>,
+}
+
+/// A demand is allowed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Allowed {
+    /// As long as the policies stay.
+    Always,
+    /// At this time and from this origin: a policy has looked at one of them.
+    ThisTime,
 }
 
 /// Rules for one description of a table: any change of its policies makes another.
@@ -94,6 +104,17 @@ impl Caller {
             .is_some_and(|known| key(known.id.as_str()).is_some_and(|it| Arc::ptr_eq(&it, known)))
     }
 
+    /// Whether new credentials of it would get the rights that it has: its key or role is as it was, and has not expired.
+    pub fn keeps_rights(
+        &self,
+        key: impl Fn(&str) -> Option<Arc<AccessKey>>,
+        now: UnixMillis,
+    ) -> bool {
+        self.key.as_ref().is_none_or(|known| {
+            self.is_current(key) && known.grant.expires.is_none_or(|end| now < end)
+        })
+    }
+
     pub(crate) fn has_expired(&self, now: UnixMillis) -> bool {
         let of_key = self.key.as_ref().and_then(|key| key.grant.expires);
         let of_session = self.session.as_ref().map(|session| UnixMillis(session.claims.expires));
@@ -123,9 +144,10 @@ impl Caller {
         demand: &Demand<'_>,
         origin: &Origin,
         note: impl FnOnce(Verdict<'_>, &str),
-    ) -> Result<(), ApiError> {
+    ) -> Result<Allowed, ApiError> {
         let rules = self.rules(demand);
-        let verdict = rules.decide(&Request { caller: self, demand, origin });
+        let request = Request { caller: self, demand, origin, needs_origin: Cell::new(false) };
+        let verdict = rules.decide(&request);
         if !demand.is_hypothetical() || verdict.answer != Answer::Allow {
             note(verdict, rules.resource());
         }
@@ -136,7 +158,8 @@ impl Caller {
             Source::Resource => ("a", "resource-based"),
         };
         let why = match verdict.answer {
-            Answer::Allow => return Ok(()),
+            Answer::Allow if request.needs_origin.get() => return Ok(Allowed::ThisTime),
+            Answer::Allow => return Ok(Allowed::Always),
             _ if demand.is_hypothetical() => {
                 let text = "The new resource policy will not allow you to update the resource policy in the future.";
                 return Err(ApiError::access_denied_because(text));
@@ -148,6 +171,12 @@ impl Caller {
         Err(ApiError::access_denied_because(format!(
             "User: {user} is not authorized to perform: {action} on resource: {resource} {why}"
         )))
+    }
+
+    /// Whether any request with the action and the resource of this demand could be allowed.
+    pub fn may_be_allowed(&self, demand: &Demand<'_>, origin: &Origin) -> bool {
+        let request = Request { caller: self, demand, origin, needs_origin: Cell::new(false) };
+        self.rules(demand).may_allow(&request)
     }
 
     fn rules(&self, demand: &Demand<'_>) -> Arc<Rules> {

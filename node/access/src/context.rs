@@ -1,6 +1,7 @@
 //! The values of the condition keys that all services of AWS have.
 
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::net::IpAddr;
 
 use http::HeaderValue;
@@ -27,21 +28,27 @@ pub(crate) struct Request<'a> {
     pub(crate) caller: &'a Caller,
     pub(crate) demand: &'a Demand<'a>,
     pub(crate) origin: &'a Origin,
+    /// Whether a policy has looked at the origin.
+    pub(crate) needs_origin: Cell<bool>,
 }
 
 impl Context for Request<'_> {
     fn values(&self, key: &Key) -> Vec<Cow<'_, str>> {
-        let Self { caller, demand, origin } = self;
+        let Self { caller, demand, needs_origin, .. } = self;
+        let origin = || {
+            needs_origin.set(true);
+            self.origin
+        };
         let session = caller.session.as_ref();
         let value: Option<Cow<'_, str>> = match key {
-            Key::CurrentTime => Some(origin.at.to_string().into()),
-            Key::EpochTime => Some((origin.at.0 / 1000).to_string().into()),
-            Key::SecureTransport => Some(if origin.is_secure { "true" } else { "false" }.into()),
+            Key::CurrentTime => Some(origin().at.to_string().into()),
+            Key::EpochTime => Some((origin().at.0 / 1000).to_string().into()),
+            Key::SecureTransport => Some(if origin().is_secure { "true" } else { "false" }.into()),
             Key::SourceIp => {
-                origin.address.map(|address| address.to_canonical().to_string().into())
+                origin().address.map(|address| address.to_canonical().to_string().into())
             }
             Key::UserAgent => {
-                origin.user_agent.as_ref().map(|it| String::from_utf8_lossy(it.as_bytes()))
+                origin().user_agent.as_ref().map(|it| String::from_utf8_lossy(it.as_bytes()))
             }
             Key::RequestedRegion => Some((&demand.service.region).into()),
             Key::PrincipalArn => Some(caller.principal.role().unwrap_or(caller.arn()).into()),

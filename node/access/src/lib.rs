@@ -16,7 +16,7 @@ mod session;
 pub mod sts;
 mod web_identity;
 
-pub use caller::Caller;
+pub use caller::{Allowed, Caller};
 pub use callers::{Callers, Rejection};
 pub use context::Origin;
 pub use web_identity::check_key_set;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use stator_model::{Access, ItemSize, LogIndex, PartitionId, planted};
+use stator_model::{Access, ItemSize, KeyHash, LogIndex, PartitionId, planted};
 use stator_operation::read::{Part, PartContent};
 use stator_operation::{CapacityUnits, ItemCommand};
 use stator_protocol::{ApiError, ErrorCode};
@@ -25,7 +25,7 @@ pub fn replica(here: &impl Environment, partition: PartitionId) -> Option<Arc<Re
 
 /// The replica here that has what the catalog shows in a partition: its own or, once it is split, that of its planned child. So requests do not
 /// wait for the catalog to learn of a split.
-fn holder(
+pub(crate) fn holder(
     here: &impl Environment,
     partition: PartitionId,
     holds: impl Fn(&ReplicaHandle) -> bool,
@@ -98,6 +98,9 @@ async fn ask_core(
     let (is_prepare, is_row) =
         (matches!(*command, ItemCommand::Prepare(_)), matches!(*command, ItemCommand::Row(_)));
     let found = prefetched.item.as_ref().map_or(ItemSize(0), |item| item.size());
+    if planted!(InvalidatedTooEarly) {
+        handle.watches().changed([KeyHash::at(location.as_bytes())].into_iter());
+    }
     let (answer, answered) = oneshot::channel();
     let request = WriteRequest {
         partition,
@@ -138,14 +141,14 @@ fn units_of(answer: Option<&Answer>, refused: CapacityUnits) -> CapacityUnits {
     }
 }
 
-/// Reads a part from the store; `None` if the replica here may not answer.
+/// Reads a part from the store, and pays for it as for `paid`; `None` if the replica here may not answer.
 ///
 /// # Errors
 /// If it is throttled, or cannot be read.
 pub(crate) async fn look_up(
     here: &impl Environment,
     partition: PartitionId,
-    part: &Part,
+    (part, paid): (&Part, &Part),
     deadline: Duration,
 ) -> Result<Option<PartContent>, ApiError> {
     let Some(handle) = holder(here, partition, |it| it.covers(&part.place)) else {
@@ -180,7 +183,7 @@ pub(crate) async fn look_up(
         here.note(Noted::ReadAtFollower);
     }
     if let Some(ticket) = ticket {
-        let units = part.units(&found);
+        let units = paid.units(&found);
         loads::count_read(&handle, &part.place, units);
         ticket.pay(units);
     }

@@ -12,6 +12,7 @@ use stator_operation::{
 use stator_protocol::{ApiError, ErrorCode};
 use stator_route::{ReadRoute, ReadStep, Reading, WriteRoute, WriteStep};
 
+use crate::sidecars::{self, Exchange};
 use crate::unfinished::expected;
 use crate::{DEADLINE, Environment, Known, elsewhere, look_up, submit, tables, transactions};
 
@@ -31,12 +32,14 @@ pub struct Sent<'a> {
     pub tried: Option<Try>,
     /// What decides whether its caller may do it; `None` if the node itself asks.
     pub guard: Option<&'a dyn Guard>,
+    /// If it comes from a sidecar, what that asks for and gets beside it.
+    pub sidecar: Option<&'a Exchange>,
 }
 
 impl<'a> Sent<'a> {
     /// A request whose client does not number its tries.
     pub const fn new(operation: Operation, body: &'a [u8]) -> Self {
-        Self { operation, body, tried: None, guard: None }
+        Self { operation, body, tried: None, guard: None, sidecar: None }
     }
 
     /// Has its guard, if it has one, judge it against this catalog.
@@ -59,6 +62,9 @@ pub async fn answer(
     request: ItemRequest,
     sent: Sent<'_>,
 ) -> Result<Reply, ApiError> {
+    if let Some(exchange) = sent.sidecar {
+        return Box::pin(sidecars::answer(here, request, sent, exchange)).await;
+    }
     let work = check(here, request, sent).await?;
     carry_out(here, work).await
 }
@@ -245,7 +251,7 @@ pub(crate) async fn read<R: Reading>(
                 }
             }
             ReadStep::Read(partition, part) => {
-                match look_up(here, partition, &part, deadline).await {
+                match look_up(here, partition, (&part, &part), deadline).await {
                     Ok(Some(found)) => route.found(&part, found),
                     Ok(None) => route.not_here(),
                     Err(error) => route.failed(error),

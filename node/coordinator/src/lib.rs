@@ -32,6 +32,7 @@ pub mod operators;
 pub mod regions;
 pub mod serve;
 mod shared;
+pub mod sidecars;
 pub mod splits;
 pub mod statements;
 pub mod tables;

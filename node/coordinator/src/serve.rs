@@ -87,7 +87,7 @@ pub async fn read(here: &impl Environment, part: Part, deadline: Duration) -> Re
         match step {
             ServedReadStep::Done(answer) => return answer,
             ServedReadStep::Read(partition, part) => {
-                match look_up(here, partition, &part, deadline).await {
+                match look_up(here, partition, (&part, &part), deadline).await {
                     Ok(Some(found)) => served.found(&part, found),
                     Ok(None) => {
                         let leader = here

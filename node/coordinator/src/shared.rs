@@ -7,6 +7,7 @@ use stator_model::{NodeId, PartitionId};
 
 use crate::archive::Archives;
 use crate::regions::Regions;
+use crate::sidecars::Subscribers;
 use crate::statements::Plans;
 use crate::throughput::Accounts;
 use crate::transactions::Transactions;
@@ -31,6 +32,8 @@ pub struct Shared {
     pub regions: Regions,
     /// What PartiQL statements have become.
     pub plans: Plans,
+    /// The streams to sidecars.
+    pub subscribers: Subscribers,
 }
 
 impl Shared {

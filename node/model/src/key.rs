@@ -229,6 +229,13 @@ impl PrimaryKey {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct KeyHash(pub u64);
 
+impl KeyHash {
+    /// The one with which a location, or a bound of a range, begins.
+    pub fn at(bound: &[u8]) -> Self {
+        Self(hash_at(bound))
+    }
+}
+
 /// The secret of a table's lineage under which its partition keys are hashed, so that clients cannot
 /// aim at one partition. Backups carry it; restores reuse it.
 #[derive(Clone, Copy, PartialEq, Eq)]

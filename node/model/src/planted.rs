@@ -269,6 +269,26 @@ defects! {
     /// A merge is evaluated against the stamp that the store had, whatever is under way.
     MergedByStore,
 
+    // Sidecars.
+    /// A leader adds a watch after it has read.
+    WatchAfterRead,
+    /// Watches end when a write is handed to the core, long before the store has it.
+    InvalidatedTooEarly,
+    /// A leader that steps down drops its watches and sends nothing.
+    StepsDownSilently,
+    /// A read that a sidecar wants from the leader is answered by any replica.
+    FilledAtFollower,
+    /// An answer is kept although its key changed while it was on its way.
+    LateAnswerKept,
+    /// A read shares the request of another that was sent before a write of its own ended.
+    JoinsEarlierRead,
+    /// Answers that were watched through a stream that broke are trusted once there is a new one.
+    TrustedAfterReconnect,
+    /// The age of an answer counts from its arrival.
+    AgeFromArrival,
+    /// A sidecar sends a write again whose answer was lost.
+    UnknownWriteRepeated,
+
     // Throughput.
     /// A bank keeps half of the units that it grants, and grants them again.
     GrantedTwice,

@@ -28,6 +28,11 @@ pub trait Guard: Sync + fmt::Debug {
     /// # Errors
     /// AccessDeniedException, if the caller may not do this.
     fn check(&self, demand: &Demand<'_>) -> Result<(), ApiError>;
+
+    /// Whether the same request may be answered again without it, after all that it has checked.
+    fn allows_caching(&self) -> bool {
+        true
+    }
 }
 
 /// A resource of this cluster, with the name of its table first.
@@ -128,6 +133,39 @@ impl Demand<'_> {
     pub fn values(&self, key: &Key) -> Vec<Cow<'_, str>> {
         self.facts.values(key, self.table)
     }
+}
+
+/// Whether `may` holds for any action on the items of a table, or for a query of any of its indexes. The demands have no facts.
+pub fn any_use(
+    table: &Arc<TableDescription>,
+    service: &ServiceInfo,
+    may: impl Fn(&Demand<'_>) -> bool,
+) -> bool {
+    let query = ("dynamodb:Query", Kind::Read);
+    let actions = [
+        ("dynamodb:GetItem", Kind::Read),
+        ("dynamodb:BatchGetItem", Kind::Read),
+        ("dynamodb:Scan", Kind::Read),
+        query,
+        ("dynamodb:PutItem", Kind::Write),
+        ("dynamodb:UpdateItem", Kind::Write),
+        ("dynamodb:DeleteItem", Kind::Write),
+        ("dynamodb:BatchWriteItem", Kind::Write),
+    ];
+    let local = table.local_indexes.iter().map(|index| &index.name);
+    let indexes = local.chain(table.global_indexes.iter().map(|index| &index.name));
+    let on_table = actions.into_iter().map(|action| (action, Resource::Table(&table.name)));
+    let mut all = on_table.chain(indexes.map(|index| (query, Resource::Index(&table.name, index))));
+    all.any(|((action, kind), resource)| {
+        may(&Demand {
+            action,
+            kind,
+            resource,
+            table: Some(table),
+            service,
+            facts: &Facts::default(),
+        })
+    })
 }
 
 impl Judge<'_> {

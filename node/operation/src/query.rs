@@ -126,6 +126,11 @@ impl Input {
         ))
     }
 
+    /// Its partition key in a table or index with these keys; `None` if it does not fit them.
+    pub fn partition_key(self, keys: &KeyAttributes) -> Option<Vec<KeyValue>> {
+        Some(self.conditions.bind(keys).ok()?.partition)
+    }
+
     /// The index that it names, if it does.
     pub fn index(&self) -> Option<&str> {
         self.asked.index.as_deref()

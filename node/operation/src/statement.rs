@@ -157,6 +157,16 @@ impl StatementRequest {
         }
     }
 
+    /// The table of each statement that is no SELECT.
+    pub fn written_tables(&self) -> Vec<&TableReference> {
+        let all: Vec<&Named> = match self {
+            Self::One(input) => vec![&input.statement],
+            Self::Batch(input) => input.statements().collect(),
+            Self::Transaction(input) => input.statements().collect(),
+        };
+        all.into_iter().filter(|it| !it.reads()).map(|it| &it.table).collect()
+    }
+
     pub(crate) fn validate(
         self,
         catalog: &Catalog,

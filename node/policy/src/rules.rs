@@ -163,6 +163,15 @@ impl Rules {
         }
     }
 
+    /// Whether a request could be allowed, if it met all conditions of the statements that allow, and none of those that deny.
+    pub fn may_allow(&self, context: &dyn Context) -> bool {
+        let reach = |rules: &Vec<Rule>| {
+            rules.iter().any(|rule| rule.statement.reaches(&self.resource, context))
+        };
+        let is_allowed = self.session.iter().chain(&self.allows).all(reach);
+        self.denies.iter().all(|rule| !rule.is_unconditional) && (is_allowed || reach(&self.direct))
+    }
+
     fn first<'a>(&self, rules: &'a [Rule], context: &dyn Context) -> Option<Cause<'a>> {
         let applies =
             |rule: &&Rule| rule.is_unconditional || rule.statement.applies(&self.resource, context);

@@ -93,8 +93,13 @@ impl Statement {
 
     /// Whether it applies where it [may](Self::may_apply).
     pub(crate) fn applies(&self, resource: &str, context: &dyn Context) -> bool {
-        (!self.has_variables() || self.is_about(resource, context))
+        self.reaches(resource, context)
             && self.conditions.iter().all(|condition| condition.holds(context))
+    }
+
+    /// Likewise, if its conditions hold.
+    pub(crate) fn reaches(&self, resource: &str, context: &dyn Context) -> bool {
+        !self.has_variables() || self.is_about(resource, context)
     }
 
     fn has_variables(&self) -> bool {

@@ -13,6 +13,7 @@ pub mod json_kind;
 pub mod reply;
 pub mod shape;
 pub mod shown;
+pub mod sidecar;
 pub mod signature;
 pub mod value;
 pub mod writer;

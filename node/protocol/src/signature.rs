@@ -15,11 +15,13 @@ use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};
 use stator_model::UnixMillis;
 
+pub use self::signer::Signer;
 use self::stamp::Stamp;
 use crate::head::is_form;
 use crate::{ApiError, Credentials, Target};
 
 mod canonical;
+mod signer;
 mod stamp;
 #[cfg(test)]
 mod tests;
@@ -157,6 +159,12 @@ impl<'a> Signed<'a> {
     /// `None` if there is nothing that can have been signed.
     fn is_made_with(&self, key: &SigningKey, body: &BodyHash) -> Option<bool> {
         let signature = from_digits(self.signature)?;
+        // Takes as long wherever they differ.
+        Some(self.message(key, body)?.verify_slice(&signature).is_ok())
+    }
+
+    /// The key, once it has taken in all that is signed.
+    fn message(&self, key: &SigningKey, body: &BodyHash) -> Option<Hmac<Sha256>> {
         let request = self.hash(body)?;
         let mut message = key.0.clone();
         for line in [ALGORITHM, self.date, self.scope] {
@@ -164,8 +172,7 @@ impl<'a> Signed<'a> {
             message.update(b"\n");
         }
         message.update(&to_digits(request));
-        // Takes as long wherever they differ.
-        Some(message.verify_slice(&signature).is_ok())
+        Some(message)
     }
 
     /// The hash of the canonical request. `None` if a header is missing or stands twice, or the names are not in

@@ -17,7 +17,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use stator_model::{LocalIndexId, LogIndex, PartitionId, TabletId, Term, planted};
+use stator_model::{KeyHash, LocalIndexId, LogIndex, PartitionId, TabletId, Term, planted};
 use stator_store::state::{ConfState, IndexTotals, LastSplit, OpenShard, Origin, PartitionState};
 use stator_store::{Batch, Engine, keys};
 
@@ -322,6 +322,7 @@ impl Applier {
                     has_other_state |= writes.next_version().is_some() || writes.split().is_some();
                     if takes_effect(state, &writes) {
                         intents::stage(&handle, (entry.index, &writes), &mut changes)?;
+                        end_watches(&handle, &writes);
                     }
                     let place = (partition, handle.tablet());
                     let (fate, child) = stage_writes(state, place, writes, &mut staged.batch);
@@ -350,6 +351,12 @@ impl Applier {
         staged.moved.push((handle, index, state));
         Ok(())
     }
+}
+
+/// Has sidecars forget the items that an entry writes.
+fn end_watches(handle: &ReplicaHandle, writes: &WriteSet) {
+    let items = writes.effects.iter().filter_map(|effect| keys::item_location(&effect.key));
+    handle.watches().changed(items.filter(|_| !planted!(InvalidatedTooEarly)).map(KeyHash::at));
 }
 
 /// `None` for an id that no local index has: one of a later program.

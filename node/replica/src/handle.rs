@@ -22,6 +22,7 @@ use stator_store::state::{IndexTotals, PartitionState};
 
 use crate::intents::Intents;
 use crate::lag::IndexStatus;
+use crate::watches::Watches;
 
 /// A replica as readers see it.
 pub struct ReplicaHandle {
@@ -62,6 +63,7 @@ pub struct ReplicaHandle {
     deletes: [AtomicU64; DELETE_SLOTS],
     waiting: Mutex<Vec<(LogIndex, Wake)>>,
     meter: Meter,
+    watches: Watches,
 }
 
 /// The lease of a single voter.
@@ -116,6 +118,7 @@ impl ReplicaHandle {
             deletes: std::array::from_fn(|_| AtomicU64::new(applied.get())),
             waiting: Mutex::new(Vec::new()),
             meter: Meter::default(),
+            watches: Watches::default(),
         }
     }
 
@@ -141,6 +144,8 @@ impl ReplicaHandle {
         let mut range = self.range.write().unwrap_or_else(PoisonError::into_inner);
         if let Some((left, _)) = range.cut(border) {
             *range = left;
+            drop(range);
+            self.watches.doubt(self.partition);
         }
     }
 
@@ -230,6 +235,11 @@ impl ReplicaHandle {
     /// What this replica serves.
     pub fn meter(&self) -> &Meter {
         &self.meter
+    }
+
+    /// What sidecars have cached of it.
+    pub fn watches(&self) -> &Watches {
+        &self.watches
     }
 
     /// What is here of local indexes, as of what is applied.
@@ -409,6 +419,7 @@ impl ReplicaHandle {
         self.serving.store(false, Ordering::Release);
         self.set_lease(Duration::ZERO);
         self.forget_index_statuses();
+        self.watches.doubt(self.partition);
         self.wake_up_to(LogIndex::new(u64::MAX));
     }
 

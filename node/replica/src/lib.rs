@@ -45,6 +45,7 @@ pub mod split;
 mod tail;
 pub mod tombstones;
 mod trim;
+pub mod watches;
 
 pub use apply::{
     Applied, Applier, ApplyTask, Child, CommittedEntry, Error as ApplyError, Limits, Pace, Round,

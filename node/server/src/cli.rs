@@ -12,11 +12,13 @@ mod admin;
 mod archive;
 mod recover;
 mod regions;
+mod sidecar;
 
 pub use admin::{AccessKeyCommand, Admin, AdminCommand, GrantOptions};
 pub use archive::{ArchiveCommand, BackupCommand, PutStore, RestoreCommand, StoreCommand};
 pub use recover::Recover;
 pub use regions::RegionCommand;
+pub use sidecar::{Endpoint, Sidecar};
 
 /// The data directory unless the command line names another.
 const DEFAULT_DATA: &str = "./stator-data";
@@ -46,6 +48,12 @@ pub enum Command {
     /// sign with an access key of the cluster: `stator-node admin access-key put` makes the first.
     #[command(after_help = SERVE_EXAMPLES)]
     Serve(Serve),
+    /// Run beside an application, as its endpoint: sends each request to the right node, and caches reads
+    ///
+    /// Everything on this machine, or in this pod, then acts with the credentials of the sidecar: those of --role, or else
+    /// AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. The application may sign with any.
+    #[command(after_help = sidecar::EXAMPLES)]
+    Sidecar(Box<Sidecar>),
     /// Look at a cluster, and change it: drain a node, replace a lost one, move replicas
     ///
     /// Uses the admin port of any node of the cluster.
@@ -264,9 +272,11 @@ mod tests {
         let line = ["stator-node", "dev"].iter().chain(arguments);
         match Cli::try_parse_from(line).map_err(|error| error.kind())?.command {
             Command::Dev(dev) => Ok(*dev),
-            Command::Serve(_) | Command::Admin(_) | Command::Recover(_) | Command::Version => {
-                panic!("not dev")
-            }
+            Command::Serve(_)
+            | Command::Sidecar(_)
+            | Command::Admin(_)
+            | Command::Recover(_)
+            | Command::Version => panic!("not dev"),
         }
     }
 

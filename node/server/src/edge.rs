@@ -21,6 +21,7 @@ mod guard;
 mod limits;
 mod listen;
 mod reply;
+mod sidecars;
 mod signatures;
 mod sts;
 
@@ -37,16 +38,21 @@ use stator_operation::{Reply, Request};
 use stator_protocol::ApiError;
 use tokio::runtime::Handle;
 
+pub(crate) use answer::{TARGET, signed_for, single};
 pub use certificate::Certificate;
 pub use framing::{Framing, Refusal, Refused, Stage};
 pub use limits::Limits;
+pub(crate) use listen::accept_failed;
 pub use listen::{Listener, Port};
+pub(crate) use reply::{CHECKSUM, REQUEST_ID};
 
 use self::budget::Budget;
+use self::sidecars::Sidecars;
 use crate::ACCOUNT;
 use crate::config::Audit;
 use crate::lines::Lines;
 use crate::metrics::Metrics;
+use crate::node::Node;
 use crate::turns::{Apart, Turns};
 
 /// Whose requests they are: the access key that they name, which is not verified where it is only asked how much they take.
@@ -149,6 +155,8 @@ pub struct Edge<S> {
     healthy: Bytes,
     /// Of requests that failed.
     lines: Arc<Lines>,
+    /// `None`: a sidecar is a client like any other.
+    sidecars: Option<Sidecars>,
 }
 
 impl<S: Service> Edge<S> {
@@ -175,6 +183,7 @@ impl<S: Service> Edge<S> {
             rejections: Arc::default(),
             healthy: Bytes::from(format!("healthy: dynamodb.{region}.amazonaws.com ")),
             lines: Arc::default(),
+            sidecars: None,
         }
     }
 
@@ -189,6 +198,12 @@ impl<S: Service> Edge<S> {
     #[must_use]
     pub fn auditing(self, audit: Audit) -> Self {
         Self { audit: Arc::new(audit), ..self }
+    }
+
+    /// The same, but sidecars get the routes, hints and invalidations of this node.
+    #[must_use]
+    pub(crate) fn serving_sidecars(self, node: Arc<Node>) -> Self {
+        Self { sidecars: Some(Sidecars::new(node)), ..self }
     }
 
     /// The service behind it.

@@ -28,6 +28,7 @@ pub mod process;
 pub mod random;
 mod regions;
 mod reset;
+mod sidecar;
 mod turns;
 
 /// The account that ARNs name: all zeros, as in DynamoDB Local.

@@ -12,8 +12,10 @@ mod encryption;
 mod log;
 mod regions;
 mod replica;
+mod sidecar;
 mod statements;
 mod store;
+mod subscribers;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,8 +35,10 @@ pub(crate) use self::encryption::EncryptionMetrics;
 pub(crate) use self::log::{LogMetrics, MeteredDir};
 pub(crate) use self::regions::RegionMetrics;
 pub(crate) use self::replica::{ReplicaMetrics, Replicas};
+pub(crate) use self::sidecar::SidecarMetrics;
 pub(crate) use self::statements::StatementPlans;
 pub(crate) use self::store::StoreMetrics;
+pub(crate) use self::subscribers::register_subscribers;
 
 /// Upper bounds in seconds: from a cached read to the longest that a client waits.
 const DURATIONS: &[f64] = &[

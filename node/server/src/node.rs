@@ -55,7 +55,7 @@ use crate::cli::Storage;
 use crate::manifests::Owners;
 use crate::metrics::{
     ArchiveMetrics, Capacity, EncryptionMetrics, Metrics, NodeMetrics, RegionMetrics,
-    ReplicaMetrics, Replicas, StatementPlans,
+    ReplicaMetrics, Replicas, StatementPlans, register_subscribers,
 };
 use crate::regions::Dialler;
 use crate::{clock, peer, random};
@@ -255,6 +255,7 @@ impl Node {
             ArchiveMetrics::register(&metrics.registry, look.clone(), Arc::clone(&shared))?;
         let region_metrics =
             RegionMetrics::register(&metrics.registry, look.clone(), Arc::clone(&shared))?;
+        register_subscribers(&metrics.registry, &shared)?;
         let plans = StatementPlans::new(look.clone(), Arc::clone(&shared))?;
         metrics.registry.register(Box::new(plans))?;
         metrics.registry.register(Box::new(Capacity::new(look, shared.accounts.clone())?))?;

@@ -1,8 +1,9 @@
 //! What one request may do: asks the policies of its caller, and writes the audit log.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use stator_access::{Caller, Origin};
+use stator_access::{Allowed, Caller, Origin};
 use stator_operation::Operation;
 use stator_operation::permission::{Demand, Guard};
 use stator_policy::{Answer, Cause, Source, Verdict};
@@ -23,6 +24,8 @@ pub(crate) struct Permit {
     audit: Arc<Audit>,
     /// Action, resource and answer of each line so far. A transaction may ask for the same a hundred times.
     written: Mutex<Vec<(&'static str, String, Answer)>>,
+    /// Whether it is to be judged each time: a policy has looked at its time or origin, or it is audited.
+    is_judged_each_time: AtomicBool,
 }
 
 impl Permit {
@@ -32,7 +35,8 @@ impl Permit {
         (operation, label): (Operation, [u8; 32]),
         audit: Arc<Audit>,
     ) -> Self {
-        Self { caller, origin, operation, label, audit, written: Mutex::default() }
+        let (written, is_judged_each_time) = Default::default();
+        Self { caller, origin, operation, label, audit, written, is_judged_each_time }
     }
 
     /// Whether another region may answer the request. That knows nothing of the policies here.
@@ -76,10 +80,19 @@ impl Guard for Permit {
     }
 
     fn check(&self, demand: &Demand<'_>) -> Result<(), ApiError> {
-        self.caller.decide(demand, &self.origin, |verdict, resource| {
-            if self.audit.has(demand.kind, demand.resource.table().unwrap_or_default()) {
+        let is_audited = self.audit.has(demand.kind, demand.resource.table().unwrap_or_default());
+        let allowed = self.caller.decide(demand, &self.origin, |verdict, resource| {
+            if is_audited {
                 self.write(demand.action, resource, verdict);
             }
-        })
+        })?;
+        if is_audited || allowed == Allowed::ThisTime {
+            self.is_judged_each_time.store(true, Ordering::Relaxed);
+        }
+        Ok(())
+    }
+
+    fn allows_caching(&self) -> bool {
+        !self.is_judged_each_time.load(Ordering::Relaxed)
     }
 }

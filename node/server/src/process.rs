@@ -19,6 +19,7 @@ mod around;
 mod cluster;
 mod dev_certificate;
 mod member;
+mod sidecar;
 mod signals;
 
 use std::error::Error;
@@ -80,6 +81,8 @@ enum StartError {
     Node(#[from] node::Error),
     #[error("cannot set --throughput: {0}")]
     Throughput(String),
+    #[error(transparent)]
+    Sidecar(#[from] crate::sidecar::Error),
 }
 
 /// Has the cluster of `dev` enforce what its option says, whatever the data directory has.
@@ -106,6 +109,7 @@ impl StartError {
             | Self::Manifests(_)
             | Self::Metrics(_)
             | Self::Throughput(_)
+            | Self::Sidecar(_)
             | Self::Tls(_)
             | Self::Node(_) => EXIT_START,
         }
@@ -133,6 +137,7 @@ pub fn run(cli: Cli) -> ExitCode {
         }
         Command::Dev(options) => end(options.log_format, false, || dev(&options)),
         Command::Serve(options) => end(options.log_format, true, || member::serve(&options)),
+        Command::Sidecar(options) => end(options.log_format, false, || sidecar::run(&options)),
         Command::Admin(options) => console::run(&options),
         Command::Recover(options) => console::recover::run(&options),
     }
@@ -196,8 +201,9 @@ fn dev(options: &Dev) -> Result<(), StartError> {
         let waited = if options.eventual { Vec::new() } else { nodes.to_vec() };
         let service = AtOnce::new(node, waited, true);
         let apart = workers.apart.handle().clone();
-        let edge = Arc::new(Edge::new(service, &options.region, limits, metrics, apart));
         let [node] = &nodes;
+        let edge = Edge::new(service, &options.region, limits, metrics, apart);
+        let edge = Arc::new(edge.serving_sidecars(Arc::clone(node)));
         regions.map(|port| port.open(node)).transpose().map_err(StartError::Threads)?;
         node.work_by_itself(node::OwnStore::of(options));
         tokio::spawn(async move { manifests.follow(&nodes).await });

@@ -188,7 +188,7 @@ pub enum Purpose {
     Regions(regions::Work),
     /// Another region has asked for something.
     OtherRegion,
-    /// A client writes to a global table.
+    /// A client writes to a global table, or a sidecar asks for something.
     Client,
 }
 

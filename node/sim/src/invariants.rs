@@ -21,6 +21,7 @@ pub mod regions;
 pub mod registers;
 pub mod replicas;
 pub mod serial;
+pub mod sidecars;
 pub mod splits;
 pub mod staleness;
 pub mod statistics;

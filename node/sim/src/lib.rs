@@ -10,7 +10,8 @@
 //! whether it can be), [`invariants`] (what must hold). [`run`] makes one run, [`replay`] one with a trace.
 //! Transactions write and read [`lists`]. How nodes are set says [`tuning`].
 //! Where tables are archived there are [`stores`] in a [`bucket`], and an [`owner`] that asks for backups and restores.
-//! [`forming`] is a smaller world, of nodes that are no cluster yet; [`regions`] a larger one, of several clusters with a global table.
+//! [`forming`] is a smaller world, of nodes that are no cluster yet; [`regions`] a larger one, of several clusters with a global table;
+//! [`sidecars`] one cluster with pods around it.
 //!
 //! Survives nothing and must never be used outside tests.
 
@@ -35,6 +36,7 @@ pub mod process;
 pub mod random;
 pub mod regions;
 pub mod run;
+pub mod sidecars;
 pub mod stores;
 pub mod task;
 pub mod trace;

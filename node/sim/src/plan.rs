@@ -4,12 +4,14 @@ use stator_replica::{KEEP, LONGEST_ENTRY};
 
 pub use self::archive::{ArchivePlan, Faults};
 pub use self::regions::{RegionsPlan, ReplicationPlan};
+pub use self::sidecars::SidecarsPlan;
 pub use self::transactions::{Step, TransactionPlan};
 use crate::disk::{Aim, Fault, Operation, Phase};
 use crate::random::Random;
 
 mod archive;
 mod regions;
+mod sidecars;
 mod transactions;
 
 /// A run.

@@ -16,7 +16,7 @@ use std::sync::{Mutex, PoisonError};
 
 use stator_model::planted::{Defect, arm};
 use stator_sim::violation::Violation;
-use stator_sim::{Plan, forming, regions, replay, run, units};
+use stator_sim::{Plan, forming, regions, replay, run, sidecars, units};
 
 /// Seeds of each world that are tried. Every day there are fewer, and all defects were found by 2,000; what a
 /// change of the program moves beyond them is no reason to fail.
@@ -30,7 +30,7 @@ rule, at the place where that rule is kept; there the code says `planted!(Name)`
 them, never a release. `make planted` arms one after the other and runs the simulator until a check finds it.
 
 The last column names the run and its seed: a single node, a cluster, nodes that are forming a cluster, the units of a
-table, or clusters in several regions.
+table, clusters in several regions, or a cluster with sidecars.
 `archived` runs have archived tables, `contended` runs little but transactions, and `plain` runs no transactions.
 `stopped` means that the node ended itself, by a check of its own, although nothing had failed; `panic` that an
 assertion in it did not hold; `replies` that a client got what cannot be; `forming` that there were two clusters, or
@@ -55,11 +55,12 @@ enum World {
     ArchivedNode,
     ArchivedCluster,
     Regions,
+    Sidecars,
 }
 
 impl World {
     /// All of them; those first that take least.
-    const ALL: [Self; 11] = [
+    const ALL: [Self; 12] = [
         Self::Forming,
         Self::Units,
         Self::Node,
@@ -71,6 +72,7 @@ impl World {
         Self::PlainNode,
         Self::PlainCluster,
         Self::Regions,
+        Self::Sidecars,
     ];
 
     const fn name(self) -> &'static str {
@@ -86,12 +88,13 @@ impl World {
             Self::ArchivedNode => "archived-node",
             Self::ArchivedCluster => "archived-cluster",
             Self::Regions => "regions",
+            Self::Sidecars => "sidecars",
         }
     }
 
     fn plan(self, seed: u64) -> Option<Plan> {
         match self {
-            Self::Forming | Self::Units | Self::Regions => None,
+            Self::Forming | Self::Units | Self::Regions | Self::Sidecars => None,
             Self::Node => Some(Plan::drawn(seed)),
             Self::Cluster => Some(Plan::cluster(seed)),
             Self::ContendedNode => Some(Plan::contended(seed)),
@@ -117,6 +120,7 @@ impl Finding {
         let violation = match world.plan(seed) {
             None if world == World::Units => units::run(seed).err(),
             None if world == World::Regions => regions::run(seed).err().map(|it| it.violation),
+            None if world == World::Sidecars => sidecars::run(seed).err().map(|it| it.violation),
             None => forming::run(seed).err(),
             Some(plan) => run(&plan).err().map(|failure| failure.violation),
         };
@@ -147,9 +151,11 @@ fn remembered(page: &str, defect: Defect) -> Option<(World, u64)> {
 fn search(page: &str, defect: Defect) -> Option<Finding> {
     arm(Some(defect));
     let last = remembered(page, defect);
-    // Other worlds have no global table.
-    let is_global = last.is_some_and(|(world, _)| world == World::Regions);
-    let worlds = if is_global { &[World::Regions][..] } else { &World::ALL };
+    // Other worlds have no global table, and no sidecar.
+    let only = last
+        .map(|(world, _)| [world])
+        .filter(|it| matches!(it, [World::Regions | World::Sidecars]));
+    let worlds = only.as_ref().map_or(&World::ALL[..], |only| only);
     let all = (0..SEEDS).flat_map(|seed| worlds.iter().map(move |world| (*world, seed)));
     let mut runs = last.into_iter().chain(all);
     let found = runs.find_map(|(world, seed)| Finding::by(defect, world, seed));
@@ -230,6 +236,7 @@ fn show(found: &Finding) {
     arm(Some(found.defect));
     let replayed = match found.world.plan(found.seed) {
         None if found.world == World::Regions => regions::replay(found.seed).err(),
+        None if found.world == World::Sidecars => sidecars::replay(found.seed).err(),
         None => None,
         Some(plan) => replay(&plan).err(),
     };

@@ -244,7 +244,11 @@ mod tests {
         let line = ["stator-node", "admin"].into_iter().chain(line.split_whitespace());
         match Cli::try_parse_from(line).map_err(|error| error.kind())?.command {
             Command::Admin(admin) => Ok(admin),
-            Command::Dev(_) | Command::Serve(_) | Command::Recover(_) | Command::Version => {
+            Command::Dev(_)
+            | Command::Serve(_)
+            | Command::Sidecar(_)
+            | Command::Recover(_)
+            | Command::Version => {
                 panic!("not admin")
             }
         }

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use bytes::Bytes;
-use http_body_util::Full;
 use hyper::body::Incoming;
 use hyper::header::{
     AUTHORIZATION, AsHeaderName, CONTENT_TYPE, DATE, HOST, HeaderMap, HeaderName, ORIGIN,
@@ -24,7 +23,8 @@ use tracing::Instrument;
 
 use super::body::{self, BodyError, RequestBody};
 use super::listen::Peer;
-use super::reply::{Reply, ReplyBytes, allow_preflight};
+use super::reply::{Reply, ReplyBody, allow_preflight};
+use super::sidecars::Visit;
 use super::signatures::headers;
 use super::{Client, Edge, Sent, Service};
 use crate::metrics::{Metrics, Outcome};
@@ -39,7 +39,7 @@ const RESET: &str = "/v1/items";
 /// What metrics call the operation of a request that names none.
 const NO_OPERATION: &str = "other";
 /// As texts, these names would be checked for each request.
-const TARGET: HeaderName = HeaderName::from_static("x-amz-target");
+pub(crate) const TARGET: HeaderName = HeaderName::from_static("x-amz-target");
 pub(super) const TOKEN: HeaderName = HeaderName::from_static("x-amz-security-token");
 const AMZ_DATE: HeaderName = HeaderName::from_static("x-amz-date");
 
@@ -49,7 +49,7 @@ impl<S: Service> Edge<S> {
         self: &Arc<Self>,
         request: Request<Incoming>,
         peer: Peer,
-    ) -> Response<Full<ReplyBytes>> {
+    ) -> Response<ReplyBody> {
         let mut record = Record::begin(&self.metrics);
         let label = random::label();
         let request_id = request_id(&label);
@@ -62,6 +62,7 @@ impl<S: Service> Edge<S> {
             user_agent,
             at: clock::wall(),
         };
+        let visit = self.sidecars.as_ref().and_then(|sidecars| sidecars.visit(&head.headers));
         let (reply, hold) = if is_for_sts(&head) {
             Box::pin(self.answer_form((&head, body), (&client, &origin), &request_id)).await
         } else {
@@ -75,6 +76,7 @@ impl<S: Service> Edge<S> {
                         caller,
                         origin,
                         label,
+                        visit: visit.as_ref(),
                     };
                     (self.route(request, &mut record).instrument(span).await, body.hold)
                 }
@@ -90,6 +92,9 @@ impl<S: Service> Edge<S> {
         let mut response = reply.dress(&head.headers, request_id, hold);
         if is_preflight(&head) {
             allow_preflight(&mut response, &head.headers);
+        }
+        if let Some((sidecars, visit)) = self.sidecars.as_ref().zip(visit) {
+            sidecars.complete(&mut response, &visit, head.method == Method::GET);
         }
         response
     }
@@ -195,9 +200,15 @@ impl<S: Service> Edge<S> {
 
     async fn run(
         self: &Arc<Self>,
-        Received { head, body, client, caller, origin, label }: Received<'_>,
+        Received { head, body, client, caller, origin, label, visit }: Received<'_>,
         record: &mut Record<'_>,
     ) -> Result<Vec<u8>, ApiError> {
+        if let Some((sidecars, visit)) = self.sidecars.as_ref().zip(visit)
+            && let Some(target) = single(&head.headers, TARGET)
+            && let Some(answer) = sidecars.answer((visit, target, body), &caller, &origin)
+        {
+            return answer;
+        }
         let target = operation(&head.headers);
         record.operation = target.as_ref().ok().copied();
         // The service looks at the JSON first. Parsing it twice is left to requests that fail anyway.
@@ -222,14 +233,20 @@ impl<S: Service> Edge<S> {
         let tried = request.may_have_token().then(|| tried(&head.headers)).flatten();
         let (patience, may_answer_much) = (self.limits.turn_time, request.may_answer_much());
         let answered = if is_large || request.asks_much() {
-            let (edge, body) = (Arc::clone(self), body.clone());
+            let (edge, body, visit) = (Arc::clone(self), body.clone(), visit.cloned());
             let work = async move {
-                edge.call(request, Sent { operation, body: &body, tried, guard: Some(&permit) })
-                    .await
+                let sidecar = visit.as_ref().map(|visit| &visit.exchange);
+                edge.call(
+                    request,
+                    Sent { operation, body: &body, tried, guard: Some(&permit), sidecar },
+                )
+                .await
             };
             Box::pin(self.apart.work(client, patience, work)).await
         } else {
-            let work = self.call(request, Sent { operation, body, tried, guard: Some(&permit) });
+            let sidecar = visit.map(|visit| &visit.exchange);
+            let work =
+                self.call(request, Sent { operation, body, tried, guard: Some(&permit), sidecar });
             match may_answer_much {
                 true => self.turns.work(client, patience, work).await,
                 false => Some(work.await),
@@ -280,6 +297,7 @@ struct Received<'a> {
     origin: Origin,
     /// What its id is made of.
     label: [u8; 32],
+    visit: Option<&'a Arc<Visit>>,
 }
 
 /// Whose request it is, as far as it says so.
@@ -288,7 +306,7 @@ fn client(headers: &HeaderMap) -> Client {
 }
 
 /// The region that a request is signed for.
-fn signed_for(headers: &HeaderMap) -> Option<&str> {
+pub(crate) fn signed_for(headers: &HeaderMap) -> Option<&str> {
     credential(headers)?.nth(2)
 }
 
@@ -322,7 +340,7 @@ fn credentials(head: &Parts) -> Credentials<'_> {
 
 /// The value of a header that may stand once. One that stands twice, or is no text, is the empty
 /// text, which no check lets pass: two readers must never see two values.
-fn single(headers: &HeaderMap, name: impl AsHeaderName) -> Option<&str> {
+pub(crate) fn single(headers: &HeaderMap, name: impl AsHeaderName) -> Option<&str> {
     let mut values = headers.get_all(name).iter();
     let value = values.next()?;
     let text = value.to_str().unwrap_or("");

@@ -113,7 +113,7 @@ impl Listener {
     }
 
     /// The ports take turns, so that a flood at one does not close the other.
-    async fn accept(&mut self) -> io::Result<(TcpStream, IpAddr, Option<TlsAcceptor>)> {
+    pub(crate) async fn accept(&mut self) -> io::Result<(TcpStream, IpAddr, Option<TlsAcceptor>)> {
         self.0.rotate_left(1);
         poll_fn(|cx| {
             for (listener, certificate) in &self.0 {
@@ -154,7 +154,16 @@ impl<S: Service> Edge<S> {
     ) -> usize {
         let graceful = GracefulShutdown::new();
         let mut connections = JoinSet::new();
-        let mut stop = pin!(stop);
+        let mut stop = pin!(async {
+            stop.await;
+            if let Some(sidecars) = &self.sidecars {
+                sidecars.take_leave().await;
+            }
+        });
+        let second = listener.secure_addr().filter(|it| Some(*it) != listener.local_addr().ok());
+        if let Some((sidecars, secure)) = self.sidecars.as_ref().zip(second) {
+            sidecars.set_tls_port(secure.port());
+        }
         let failures = Arc::default();
         // Ends with this call.
         let mut following = JoinSet::new();
@@ -266,7 +275,7 @@ fn builder() -> http1::Builder {
     builder
 }
 
-async fn accept_failed(error: &io::Error, lines: &Arc<Lines>) {
+pub(crate) async fn accept_failed(error: &io::Error, lines: &Arc<Lines>) {
     let gone_before_we_came = matches!(
         error.kind(),
         io::ErrorKind::ConnectionAborted

@@ -5,12 +5,17 @@
 //! behind its check (`calculateCrc32FromCompressedData`), and both send the request again if the
 //! checksum differs.
 
+use std::convert::Infallible;
 use std::io::Write;
+use std::pin::Pin;
+use std::task::{Context, Poll};
 
 use bytes::{Buf, Bytes};
 use flate2::Compression;
 use flate2::write::{GzEncoder, ZlibEncoder};
+use futures_util::stream::{BoxStream, StreamExt as _};
 use http_body_util::Full;
+use hyper::body::{Body, Frame, SizeHint};
 use hyper::header::{
     ACCEPT_ENCODING, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS,
     ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE,
@@ -34,8 +39,8 @@ const PREFLIGHT_AGE: HeaderValue = HeaderValue::from_static("172800");
 const EXPOSED: HeaderValue =
     HeaderValue::from_static("x-amzn-RequestId,x-amzn-ErrorType,x-amzn-ErrorMessage,Date");
 
-const REQUEST_ID: HeaderName = HeaderName::from_static("x-amzn-requestid");
-const CHECKSUM: HeaderName = HeaderName::from_static("x-amz-crc32");
+pub(crate) const REQUEST_ID: HeaderName = HeaderName::from_static("x-amzn-requestid");
+pub(crate) const CHECKSUM: HeaderName = HeaderName::from_static("x-amz-crc32");
 
 /// What a request is answered, before it is dressed for the wire.
 #[derive(Debug)]
@@ -78,7 +83,7 @@ impl Reply {
         request: &HeaderMap,
         request_id: String,
         mut hold: Hold,
-    ) -> Response<Full<ReplyBytes>> {
+    ) -> Response<ReplyBody> {
         let mut headers = HeaderMap::with_capacity(8);
         let body = match accepted(request).filter(|_| self.body.len() > COMPRESSED_BYTES) {
             Some(encoding) => {
@@ -107,7 +112,8 @@ impl Reply {
         if body.len() > UNCOUNTED_BYTES {
             hold.grow_beyond(body.len());
         }
-        let mut response = Response::new(Full::new(ReplyBytes { bytes: body, _hold: hold }));
+        let body = Full::new(ReplyBytes { bytes: body, _hold: Some(hold) });
+        let mut response = Response::new(ReplyBody::Whole(body));
         *response.status_mut() = self.status;
         *response.headers_mut() = headers;
         response
@@ -128,11 +134,45 @@ pub(super) fn allow_preflight<B>(response: &mut Response<B>, request: &HeaderMap
     headers.insert(ACCESS_CONTROL_MAX_AGE, PREFLIGHT_AGE);
 }
 
+/// The body of a reply.
+pub(super) enum ReplyBody {
+    Whole(Full<ReplyBytes>),
+    /// Invalidations for a sidecar.
+    Frames(BoxStream<'static, Bytes>),
+}
+
+impl Body for ReplyBody {
+    type Data = ReplyBytes;
+    type Error = Infallible;
+
+    fn poll_frame(
+        self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<ReplyBytes>, Infallible>>> {
+        let frame = |bytes| Ok(Frame::data(ReplyBytes { bytes, _hold: None }));
+        match self.get_mut() {
+            Self::Whole(whole) => Pin::new(whole).poll_frame(cx),
+            Self::Frames(frames) => frames.poll_next_unpin(cx).map(|next| next.map(frame)),
+        }
+    }
+
+    fn is_end_stream(&self) -> bool {
+        matches!(self, Self::Whole(whole) if whole.is_end_stream())
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        match self {
+            Self::Whole(whole) => whole.size_hint(),
+            Self::Frames(_) => SizeHint::default(),
+        }
+    }
+}
+
 /// The bytes of a reply with their share of the budget.
 #[derive(Debug)]
 pub(super) struct ReplyBytes {
     bytes: Bytes,
-    _hold: Hold,
+    _hold: Option<Hold>,
 }
 
 impl Buf for ReplyBytes {

@@ -6,7 +6,8 @@ use std::time::Duration;
 use std::{io, thread};
 
 use stator_coordinator::{
-    Environment as _, archive, expiry, indexes, regions, splits, transactions, transfer, upkeep,
+    Environment as _, archive, expiry, indexes, regions, sidecars, splits, transactions, transfer,
+    upkeep,
 };
 use stator_model::{PartitionId, TableId};
 use tokio::runtime::Builder;
@@ -27,6 +28,8 @@ impl Node {
         tokio::spawn(async move { expiry::run(&*node).await });
         let node = Arc::clone(self);
         tokio::spawn(async move { splits::watch(&*node).await });
+        let node = Arc::clone(self);
+        tokio::spawn(async move { sidecars::drop_old_watches(&*node).await });
         tokio::spawn(Arc::clone(self).follow_picture());
         tokio::spawn(Arc::clone(self).finish_transactions());
     }

@@ -171,6 +171,7 @@ pub(super) fn run(
             let service = AtOnce::new(Arc::clone(node), waited, resets);
             let apart = workers.apart.handle().clone();
             let edge = Edge::new(service, &config.region, limits, metrics, apart);
+            let edge = edge.serving_sidecars(Arc::clone(node));
             edges.push(Arc::new(match clients {
                 Clients::Any { .. } => edge,
                 Clients::Signing => {

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use tokio::runtime::Handle;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 
@@ -26,7 +27,11 @@ impl FirstSignal {
 /// of the admin port: the clients' has ended while the store is waited for.
 pub(super) fn first_signal(admin: &Admin) -> io::Result<FirstSignal> {
     let closed = || io::Error::other("the admin port is closed");
-    let runtime = admin.runtime().ok_or_else(closed)?;
+    first_signal_on(admin.runtime().ok_or_else(closed)?)
+}
+
+/// The same on this runtime.
+pub(super) fn first_signal_on(runtime: &Handle) -> io::Result<FirstSignal> {
     let _inside = runtime.enter();
     let mut signals = Signals::new()?;
     let (first, stop) = watch::channel(None);

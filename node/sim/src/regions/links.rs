@@ -60,7 +60,7 @@ impl Port {
         answer
     }
 
-    pub(super) fn take(&self) -> Vec<Report> {
+    pub(crate) fn take(&self) -> Vec<Report> {
         std::mem::take(&mut self.reports.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }

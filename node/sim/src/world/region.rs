@@ -90,11 +90,27 @@ impl<'a> World<'a> {
     /// Has any node that lets clients in begin a task. Returns whether there is one.
     pub fn begin_task(&mut self, task: impl FnOnce(Arc<Surroundings>) -> OwnTask) -> bool {
         let naps = self.draw_naps();
-        let Some(node) = self.draw_node().and_then(|at| self.nodes.get_mut(at)) else {
-            return false;
-        };
-        let here = node.process.as_ref().map(|process| Arc::clone(&process.around));
-        node.own.extend(here.map(|here| OwnTask { naps, ..task(here) }));
+        self.draw_node().is_some_and(|at| self.push_task((at, naps), task))
+    }
+
+    /// Likewise the node at this place, even if it is stopped for a while.
+    pub fn begin_task_at(
+        &mut self,
+        at: usize,
+        task: impl FnOnce(Arc<Surroundings>) -> OwnTask,
+    ) -> bool {
+        let naps = self.draw_naps();
+        self.push_task((at, naps), task)
+    }
+
+    fn push_task(
+        &mut self,
+        (at, naps): (usize, u64),
+        task: impl FnOnce(Arc<Surroundings>) -> OwnTask,
+    ) -> bool {
+        let Some(node) = self.nodes.get_mut(at) else { return false };
+        let Some(process) = node.process.as_ref().filter(|it| it.is_open()) else { return false };
+        node.own.push(OwnTask { naps, ..task(Arc::clone(&process.around)) });
         true
     }
 

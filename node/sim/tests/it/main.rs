@@ -8,6 +8,7 @@ mod forming;
 mod regions;
 mod seeds;
 mod short_lives;
+mod sidecars;
 mod units;
 
 /// What an environment variable says; nothing if it is absent.
