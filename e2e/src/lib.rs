@@ -17,8 +17,8 @@ pub mod effort;
 pub mod encryption;
 pub mod network;
 pub mod oracle;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub mod partitions;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub mod power_loss;
 pub mod provider;
 pub mod random;

@@ -106,6 +106,17 @@ impl Site {
         site
     }
 
+    /// A place for a sidecar of the cluster at this URL.
+    ///
+    /// # Panics
+    /// If the system has no room for one.
+    pub fn of_sidecar(endpoint: &str) -> Self {
+        let mut site = Self::empty();
+        let arguments = ["sidecar", "--listen", "127.0.0.1:0", "--endpoint", endpoint];
+        site.arguments = arguments.map(OsString::from).to_vec();
+        site
+    }
+
     fn empty() -> Self {
         let dir = tempfile::Builder::new()
             .prefix("stator-e2e-")

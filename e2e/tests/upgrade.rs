@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::types::AttributeValue;
-use stator_e2e::client::{KeyAttribute, make_table};
+use stator_e2e::client::{ACCESS_KEY, KeyAttribute, client, make_table};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::run::evidence;
+use stator_e2e::site::Site;
 use stator_e2e::wait::eventually;
 use tokio::task::JoinSet;
 
@@ -79,6 +80,22 @@ async fn upgrade(nodes: impl Iterator<Item = usize>) -> usize {
     assert_eq!(pages.expect("it can be scanned").len(), count, "every order is there");
     cluster.assert_sound();
     count
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_sidecar_serves_in_front_of_a_release_and_while_that_is_replaced() {
+    let mut cluster = Cluster::start_by(&released(), NODES).await;
+    let mut site = Site::of_sidecar(&format!("http://{}", cluster.addresses()[0]));
+    site.set_variable("AWS_ACCESS_KEY_ID", ACCESS_KEY.0);
+    site.set_variable("AWS_SECRET_ACCESS_KEY", ACCESS_KEY.1);
+    let sidecar = site.start().await;
+    make_table(&cluster.retrying_client(), TABLE, KeyAttribute::new("id", 'S'), None).await;
+    for at in (0..usize::from(NODES)).rev() {
+        order(&client(&sidecar), format!("before-{at}")).await.unwrap();
+        cluster.upgrade(at).await;
+        order(&client(&sidecar), format!("after-{at}")).await.unwrap();
+    }
+    cluster.assert_sound();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -24,7 +24,7 @@ use crate::clients::{built, class_path, client_programs, output_with, repository
 const LIMIT: Duration = Duration::from_secs(60);
 
 /// A program with its arguments.
-type Program = (PathBuf, Vec<String>);
+pub(crate) type Program = (PathBuf, Vec<String>);
 
 fn boto3() -> Program {
     (
@@ -33,7 +33,7 @@ fn boto3() -> Program {
     )
 }
 
-fn programs() -> Vec<Program> {
+pub(crate) fn programs() -> Vec<Program> {
     let cli =
         (client_programs().join("aws"), vec!["dynamodb".to_owned(), "list-tables".to_owned()]);
     let go = built("go").map(|folder| (folder.join("scenario"), Vec::new()));

@@ -32,6 +32,7 @@ mod random_operations;
 mod regions;
 mod released;
 mod rolling_restart;
+mod sidecar;
 mod splits;
 mod statements;
 mod streams;
