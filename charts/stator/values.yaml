@@ -22,6 +22,15 @@ operator:
 node:
   image: {repository: stator.dev/node, tag: ""}
 
+# The sidecar of pods with the label `stator.dev/sidecar: "true"`. It has the image of nodes. Annotations of a pod override these values.
+sidecar:
+  # This needs the kind MutatingAdmissionPolicy: Kubernetes 1.36, or 1.34 with its beta API. Without it, no pod is changed.
+  inject: true
+  # The size of the cache; 0 turns it off.
+  cacheMib: 32
+  # No older answer is returned, even while the database is away.
+  maxAge: 10m
+
 # The AWS region of databases, which the Secret `stator-access-key` contains. On EKS, set the region of the EKS cluster: a pod with an IAM role
 # gets that one, whatever the Secret contains. A change restarts all nodes, one after the other. A NodePool may name its own.
 region: us-east-1
@@ -64,7 +73,7 @@ imagePullSecrets: []
 
 # Whether Prometheus Operator collects metrics of the operator. This needs the kind ServiceMonitor.
 serviceMonitor: false
-# Whether it collects metrics of the nodes of all databases. This needs the kind PodMonitor.
+# Whether it collects metrics of the nodes of all databases, and of sidecars. This needs the kind PodMonitor.
 podMonitor: false
 # Whether it gets the alerts of `files/alerts.yaml`. They need the kind PrometheusRule, and both kinds of metrics.
 prometheusRule: false

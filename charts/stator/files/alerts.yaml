@@ -144,6 +144,16 @@ groups:
         They serve on, but a node that restarts cannot open its disk. Their logs say why:
         kubectl logs --namespace {{ $labels.namespace }} --selector app.kubernetes.io/component=node
       runbook_url: https://github.com/stator-db/stator/blob/main/docs/encryption.md#at-rest
+  - alert: StatorSidecarServesStale
+    expr: sum by (namespace) (rate(stator_sidecar_answers_total{source="stale"}[2m])) > 0
+    for: 3m
+    labels: {severity: warning}
+    annotations:
+      summary: Sidecars in {{ $labels.namespace }} answer from their caches, because no node does
+      description: >-
+        These reads fail once the answers reach their maximum age, and writes fail already. Look at the database and at the way to it:
+        kubectl get nodepools,networkpolicies --namespace {{ $labels.namespace }}
+      runbook_url: https://github.com/stator-db/stator/blob/main/docs/sidecar.md#when-something-fails
   - alert: StatorOperatorAbsent
     expr: absent(stator_operator_works == 1)
     for: 10m

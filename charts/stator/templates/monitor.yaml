@@ -1,6 +1,9 @@
 {{- define "stator.monitorLabels" -}}
 {{ mergeOverwrite (include "stator.labels" . | fromYaml) .Values.monitorLabels | toYaml }}
 {{- end }}
+{{- define "stator.monitoredNamespaces" -}}
+{{ ternary (dict "any" true) (dict "matchNames" .Values.watchNamespaces) (empty .Values.watchNamespaces) | toYaml }}
+{{- end }}
 {{- if .Values.serviceMonitor }}
 apiVersion: v1
 kind: Service
@@ -31,12 +34,7 @@ metadata:
   name: {{ include "stator.name" . | trimSuffix "-operator" }}-nodes
   labels: {{- include "stator.monitorLabels" . | nindent 4 }}
 spec:
-  namespaceSelector:
-    {{- if .Values.watchNamespaces }}
-    matchNames: {{- toYaml .Values.watchNamespaces | nindent 4 }}
-    {{- else }}
-    any: true
-    {{- end }}
+  namespaceSelector: {{- include "stator.monitoredNamespaces" . | nindent 4 }}
   selector:
     matchLabels:
       app.kubernetes.io/name: stator
@@ -46,6 +44,18 @@ spec:
   - port: admin
     scheme: https
     tlsConfig: {insecureSkipVerify: true}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ include "stator.name" . | trimSuffix "-operator" }}-sidecars
+  labels: {{- include "stator.monitorLabels" . | nindent 4 }}
+spec:
+  namespaceSelector: {{- include "stator.monitoredNamespaces" . | nindent 4 }}
+  selector:
+    matchLabels: {stator.dev/sidecar: "true"}
+  podMetricsEndpoints:
+  - port: stator-admin
 {{- end }}
 {{- if .Values.prometheusRule }}
 ---

@@ -1,7 +1,7 @@
 //! An application that uses a table, and checks every answer. Tests run it in a pod: `stator-app TABLE TRIES`, or `stator-app TABLE until-stopped`
 //! and later, in another pod, `stator-app TABLE stop`. `follow` reads the stream of the table; `flood` loads it until the pod is deleted;
 //! `make` and `delete` are for tables without an object; `digest` prints a hash of all items. For global tables, `contest` writes until it gets
-//! an order on its port, `census` counts what that has written, and `stator-app ADDRESS link` is a proxy.
+//! an order on its port, `census` counts what that has written, and `stator-app ADDRESS link` is a proxy. `reread` is for a cache.
 //!
 //! All its configuration comes from the environment, as for every program with an AWS SDK, and it retries as the SDK does by default. Some writers
 //! have their own items ([`own`]), the others share theirs ([`shared`]). It prints a report, and fails if a request failed or an answer was wrong.
@@ -17,6 +17,7 @@ use crate::report::Report;
 use crate::table::Table;
 use crate::until::Until;
 
+mod cached;
 mod contested;
 mod link;
 mod own;
@@ -40,7 +41,7 @@ async fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let [table, task] = arguments.as_slice() else {
         eprintln!(
-            "usage: stator-app TABLE TRIES|until-stopped|stop|follow|flood|make|delete|digest|contest|census|link"
+            "usage: stator-app TABLE TRIES|until-stopped|stop|follow|flood|make|delete|digest|contest|census|link|reread"
         );
         return ExitCode::from(2);
     };
@@ -61,6 +62,12 @@ async fn main() -> ExitCode {
             let (ordered, report) =
                 tokio::join!(until.stop_on_order(), contested::write(&table, &until));
             ordered.map(|()| report).map_err(table::text)
+        }
+        "reread" => {
+            let until = Until::stopped();
+            let (ordered, report) =
+                tokio::join!(until.stop_on_order(), cached::read(&table, &until));
+            ordered.map_err(table::text).and(report)
         }
         "make" => table.make().await.map(|()| Report::default()),
         "delete" => table.delete().await.map(|()| Report::default()),

@@ -99,7 +99,12 @@ impl Table {
 
     /// The value of an item, read with strong consistency.
     pub(crate) async fn get(&self, id: &str) -> Result<Option<u64>, String> {
-        let request = self.client.get_item().table_name(&self.name).consistent_read(true);
+        self.read(id, true).await
+    }
+
+    /// The value of an item.
+    pub(crate) async fn read(&self, id: &str, is_consistent: bool) -> Result<Option<u64>, String> {
+        let request = self.client.get_item().table_name(&self.name).consistent_read(is_consistent);
         let answer = request.key("id", AttributeValue::S(id.to_owned())).send().await;
         let Some(item) = answer.map_err(text)?.item else { return Ok(None) };
         let value = item.get("value").and_then(|value| value.as_n().ok()?.parse().ok());

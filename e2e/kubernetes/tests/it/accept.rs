@@ -15,4 +15,5 @@ mod regions;
 mod released;
 mod scaling;
 mod settings;
+mod sidecars;
 mod versions;

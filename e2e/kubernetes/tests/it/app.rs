@@ -15,7 +15,7 @@ const SECRET: &str = "stator-access-key";
 /// A pod of the application.
 pub(crate) struct App {
     namespace: Namespace,
-    pod: String,
+    pub(crate) pod: String,
 }
 
 /// How the application ended.
@@ -61,8 +61,6 @@ impl App {
         (from, audience): (Value, Option<&str>),
         variables: &[(&str, &str)],
     ) -> Self {
-        let image =
-            std::env::var("STATOR_APP_IMAGE").unwrap_or_else(|_| "stator.dev/app:test".to_owned());
         let variables: Vec<_> =
             variables.iter().map(|(name, value)| json!({"name": name, "value": value})).collect();
         let pod = json!({
@@ -73,7 +71,7 @@ impl App {
                 "securityContext": {"runAsNonRoot": true, "runAsUser": 65532, "seccompProfile": {"type": "RuntimeDefault"}},
                 "containers": [{
                     "name": "app",
-                    "image": image,
+                    "image": image(),
                     "args": arguments,
                     "envFrom": [from],
                     "volumeMounts": [{"name": "token", "mountPath": "/var/run/secrets/stator.dev"}],
@@ -82,6 +80,11 @@ impl App {
                 }],
             },
         });
+        Self::create(namespace, pod).await
+    }
+
+    /// Starts it in a pod of the caller's making.
+    pub(crate) async fn create(namespace: &Namespace, pod: Value) -> Self {
         let pod: Pod = serde_json::from_value(pod).expect("a pod");
         let pod =
             namespace.api().create(&PostParams::default(), &pod).await.expect("a pod can be made");
@@ -128,7 +131,8 @@ impl App {
     pub(crate) async fn end(self, what: &str) -> Outcome {
         let ended = |pod: Option<&Pod>| matches!(phase(pod), Some("Succeeded" | "Failed"));
         let pod = self.namespace.until(self.namespace.api(), what, &self.pod, ended).await;
-        let printed = self.namespace.api::<Pod>().logs(&self.pod, &LogParams::default()).await;
+        let log = LogParams { container: Some("app".to_owned()), ..LogParams::default() };
+        let printed = self.namespace.api::<Pod>().logs(&self.pod, &log).await;
         let printed = printed.expect("what a pod printed can be read");
         Outcome { is_good: phase(pod.as_ref()) == Some("Succeeded"), printed }
     }
@@ -179,6 +183,11 @@ impl Outcome {
     pub(crate) fn has_lost_nothing(&self) -> bool {
         self.figures().contains(" wrong=0 ")
     }
+}
+
+/// The image of the application.
+pub(crate) fn image() -> String {
+    std::env::var("STATOR_APP_IMAGE").unwrap_or_else(|_| "stator.dev/app:test".to_owned())
 }
 
 fn phase(pod: Option<&Pod>) -> Option<&str> {

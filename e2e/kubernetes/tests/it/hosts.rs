@@ -51,6 +51,20 @@ pub(crate) fn freeze_pod(pod: &Pod) -> Outage {
     freeze(pool::host(pod), &format!("{find} 2>/dev/null | cut --delimiter=/ --fields=3"))
 }
 
+/// Runs a command on the host of a pod, with the number of its sidecar's process in `$process`.
+pub(crate) fn at_sidecar(pod: &Pod, command: &str) {
+    let find = format!(
+        "grep --files-with-matches --text HOSTNAME={} /proc/[0-9]*/environ",
+        pod.name_any()
+    );
+    let script = format!(
+        "for process in $({find} 2>/dev/null | cut --delimiter=/ --fields=3); do
+           if grep --quiet --text token-file /proc/$process/cmdline; then {command}; fi
+         done"
+    );
+    run(&mut inside(pool::host(pod), &script)).unwrap_or_else(|complaint| panic!("{complaint}"));
+}
+
 /// Gives a host a disk of a gigabyte, and returns its path.
 pub(crate) fn small_disk(host: &str) -> (&'static str, Outage) {
     let make = format!("mkdir -p {DISK} && mount -t tmpfs -o size=1g tmpfs {DISK}");

@@ -31,4 +31,5 @@ mod pool_rules;
 mod regions;
 mod released;
 mod security;
+mod sidecar;
 mod step;
