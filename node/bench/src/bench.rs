@@ -5,6 +5,7 @@ use std::ffi::{OsStr, OsString};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use tempfile::TempDir;
@@ -12,7 +13,9 @@ use tempfile::TempDir;
 use crate::cluster::{Cluster, Region};
 use crate::cores::Cores;
 use crate::error::{Error, Result, io};
+use crate::line::Line;
 use crate::process::{Server, run_to_end};
+use crate::sign::ACCESS_KEY;
 use crate::stock::Stock;
 use crate::strace::Trace;
 
@@ -145,7 +148,41 @@ impl Bench {
         self.cores.on_both(|| self.start_cluster(name, None))
     }
 
-    /// Likewise, as one of several regions.
+    /// Likewise on the server's core, each behind a line with this delay.
+    ///
+    /// # Errors
+    /// If one does not serve.
+    pub fn distant_cluster(&self, delay: Duration) -> Result<(Cluster, Vec<Line>)> {
+        self.cores.on_server(|| {
+            let mut cluster = Cluster::new(&self.node, &self.fresh("distant"), &self.log(), None)?;
+            let lines = cluster.behind_lines(delay)?;
+            cluster.start().map(|()| (cluster, lines))
+        })
+    }
+
+    /// A sidecar in front of this address, on the cores of the calling thread.
+    ///
+    /// # Errors
+    /// If it does not serve.
+    pub fn sidecar(&self, endpoint: SocketAddr) -> Result<Server> {
+        let mut command = Command::new(&self.node);
+        command.args([
+            "sidecar",
+            "--listen",
+            "127.0.0.1:0",
+            "--endpoint",
+            &format!("http://{endpoint}"),
+        ]);
+        let (id, secret) = ACCESS_KEY;
+        command.envs([
+            ("RUST_LOG", "warn"),
+            ("AWS_ACCESS_KEY_ID", id),
+            ("AWS_SECRET_ACCESS_KEY", secret),
+        ]);
+        Server::start(command, &self.log())
+    }
+
+    /// Three nodes on both cores, as one of several regions.
     ///
     /// # Errors
     /// If one does not serve.

@@ -11,6 +11,7 @@ use serde::de::IgnoredAny;
 
 use crate::clock;
 use crate::error::{Error, Result, io};
+use crate::line::Line;
 use crate::process::{Server, run_to_end};
 use crate::sign::ACCESS_KEY;
 
@@ -107,6 +108,25 @@ impl Cluster {
         }
         let (binary, dir, log) = (binary.to_path_buf(), dir.to_path_buf(), log.to_path_buf());
         Ok(Self { binary, dir, log, admin: admin.to_vec(), has_key: false, nodes: Vec::new() })
+    }
+
+    /// Puts a line with this delay before each node, which the node advertises. Before the start.
+    ///
+    /// # Errors
+    /// If there are no free ports.
+    pub fn behind_lines(&self, delay: Duration) -> Result<Vec<Line>> {
+        let behind_line = |at| {
+            let free = TcpListener::bind("127.0.0.1:0").map_err(io("find a free port"))?;
+            let client = free.local_addr().map_err(io("find a free port"))?;
+            let (line, file) = (Line::to(client, delay)?, self.dir.join(format!("node-{at}.yaml")));
+            let text =
+                std::fs::read_to_string(&file).map_err(io(format!("read {}", file.display())))?;
+            let text = text.replace("client: \"127.0.0.1:0\"", &format!("client: \"{client}\""));
+            let text = format!("{text}advertise: {{client: \"{}\"}}\n", line.address());
+            std::fs::write(&file, text).map_err(io(format!("write {}", file.display())))?;
+            Ok(line)
+        };
+        (0..NODES).map(behind_line).collect()
     }
 
     /// Starts all nodes on the cores of the calling thread, and waits until they serve.

@@ -101,6 +101,24 @@ impl Requests {
         })
     }
 
+    /// The same, eventually consistent.
+    pub fn get_item_eventually(&mut self, number: u64) -> &[u8] {
+        self.make("GetItem", |body| {
+            put_table(TABLE, body);
+            body.extend_from_slice(b",\"Key\":{");
+            item::put_key(number, body);
+            body.push(b'}');
+        })
+    }
+
+    /// What opens a stream of invalidations, at a node that checks no signatures.
+    pub fn watch(&mut self, subscriber: u64) -> Vec<u8> {
+        let request = String::from_utf8_lossy(self.make_for("Stator_20261226.", "Watch", |_| ()));
+        request
+            .replacen("\r\n", &format!("\r\nx-stator-sidecar: watch {subscriber:032x}\r\n"), 1)
+            .into_bytes()
+    }
+
     /// GetItem of one key of any table, strongly consistent.
     pub fn get_key(&mut self, table: &str, key: &str) -> &[u8] {
         self.make("GetItem", |body| {

@@ -14,6 +14,7 @@ pub mod read_cpu;
 pub mod regions;
 pub mod replicated_writes;
 pub mod scan;
+pub mod sidecar;
 pub mod start;
 pub mod tables;
 pub mod transactions;
@@ -38,6 +39,9 @@ pub const FIGURES: &[Figure] = &[
     regions::LAG,
     transactions::WRITE,
     transactions::GET,
+    sidecar::HIT,
+    sidecar::DISTANT,
+    sidecar::IDLE,
     hot_item::FIGURE,
     memory::FIGURE,
     scan::FIGURE,

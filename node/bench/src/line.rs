@@ -1,4 +1,4 @@
-//! A long line between two regions: a TCP proxy that delays all bytes by the same time, and limits no rate.
+//! A long line, as between two regions: a TCP proxy that delays all bytes by the same time, and limits no rate.
 
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
