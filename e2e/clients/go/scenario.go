@@ -1,5 +1,6 @@
 // What a Go program does with the database, with an unmodified AWS SDK for Go v2. The endpoint, the
-// region and the credentials come from the environment, as in any program; nothing else is set.
+// region and the credentials come from the environment, as in any program. Only one known
+// race of the SDK is avoided: see plainBodies.
 package main
 
 import (
@@ -7,6 +8,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"reflect"
 	"sort"
@@ -522,8 +525,19 @@ func deleteTable(db *dynamodb.Client) {
 	check("names", must(db.ListTables(ctx, &dynamodb.ListTablesInput{})).TableNames, []string{})
 }
 
+// plainBodies hides the method WriteTo of the body of a request. It fails once the SDK has closed
+// the body, and net/http then closes the connection under an answer that came that early.
+type plainBodies struct{ dynamodb.HTTPClient }
+
+func (client plainBodies) Do(request *http.Request) (*http.Response, error) {
+	request.Body = struct{ io.ReadCloser }{request.Body}
+	return client.HTTPClient.Do(request)
+}
+
 func main() {
-	db := dynamodb.NewFromConfig(must(config.LoadDefaultConfig(ctx)))
+	db := dynamodb.NewFromConfig(must(config.LoadDefaultConfig(ctx)), func(options *dynamodb.Options) {
+		options.HTTPClient = plainBodies{options.HTTPClient}
+	})
 	createTable(db)
 	items(db)
 	batches(db)
