@@ -218,6 +218,23 @@ pub enum Doom {
 }
 
 impl Plan {
+    /// The same for a cluster that is used from outside: it has no clients of its own, and less goes wrong.
+    fn without_clients(self, random: &mut Random) -> Self {
+        let slow = random.below(3) * 10;
+        Self {
+            clients: 0,
+            names: 0,
+            lives: 0,
+            steps: 300,
+            splits: None,
+            clock_jumps: false,
+            pressure: self.pressure * u64::from(random.chance(1, 4)),
+            weather: Weather { trouble: self.weather.trouble.min(1), ..self.weather },
+            transactions: self.transactions.map(|it| TransactionPlan { clients: 0, slow, ..it }),
+            ..self
+        }
+    }
+
     /// The run of this seed.
     pub fn drawn(seed: u64) -> Self {
         Self::plain(seed).with_transactions()

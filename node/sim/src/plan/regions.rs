@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use stator_coordinator::regions::RegionSettings;
 
-use super::{Plan, TransactionPlan, Weather};
+use super::{Plan, Weather};
 use crate::content::KeyKind;
 use crate::random::Random;
 use crate::tuning::FOR_EVER;
@@ -106,19 +106,5 @@ fn cluster(random: &mut Random, replication: ReplicationPlan) -> Plan {
         true => Plan { nodes: 3, founders: 3, ..Plan::cluster(random.bits()) },
         false => Plan::drawn(random.bits()),
     };
-    let slow = random.below(3) * 10;
-    let transactions = |it| TransactionPlan { clients: 0, slow, ..it };
-    Plan {
-        clients: 0,
-        names: 0,
-        lives: 0,
-        steps: 300,
-        splits: None,
-        clock_jumps: false,
-        pressure: plan.pressure * u64::from(random.chance(1, 4)),
-        weather: Weather { trouble: plan.weather.trouble.min(1), ..plan.weather },
-        transactions: plan.transactions.map(transactions),
-        replication: Some(replication),
-        ..plan
-    }
+    Plan { replication: Some(replication), ..plan.without_clients(random) }
 }

@@ -1,6 +1,6 @@
 //! What a run with sidecars will be like.
 
-use super::{Plan, TransactionPlan, Weather};
+use super::{Plan, Weather};
 use crate::random::Random;
 
 /// Keeps what is drawn here apart from other plans.
@@ -39,19 +39,7 @@ impl SidecarsPlan {
             5 => Plan::drawn(random.bits()),
             _ => Plan { nodes: 3, founders: 3, ..Plan::cluster(random.bits()) },
         };
-        let slow = random.below(3) * 10;
-        let cluster = Plan {
-            clients: 0,
-            names: 0,
-            lives: 0,
-            steps: 300,
-            splits: None,
-            clock_jumps: false,
-            pressure: plan.pressure * u64::from(random.chance(1, 4)),
-            weather: Weather { trouble: plan.weather.trouble.min(1), ..plan.weather },
-            transactions: plan.transactions.map(|it| TransactionPlan { clients: 0, slow, ..it }),
-            ..plan
-        };
+        let cluster = plan.without_clients(&mut random);
         Self {
             seed,
             cluster,
