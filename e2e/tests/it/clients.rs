@@ -1,4 +1,4 @@
-//! The clients that people use, unmodified: the AWS SDKs for Python, JavaScript, Java and Go, and the
+//! The clients that people use, unmodified but for one race that the scenario in Go avoids: the AWS SDKs for Python, JavaScript, Java and Go, and the
 //! AWS CLI, and libraries above them. Each runs a program of `e2e/clients` against a node, and the programs do much the same.
 
 use std::io::Write;
