@@ -121,6 +121,7 @@ impl BinaryItem {
     /// # Panics
     /// As [`put_attributes`].
     pub fn new(item: &Item, size: ItemSize) -> Self {
+        crate::pause::point();
         let mut bytes = Vec::with_capacity(size.0 as usize + 4 * item.len() + 8);
         put_attributes(item, &mut bytes);
         Self { size, bytes: bytes.into() }

@@ -31,7 +31,10 @@ impl AttributeMap {
     /// # Errors
     /// If a name stands twice.
     pub fn from_pairs(mut pairs: Vec<(String, AttributeValue)>) -> Result<Self, DuplicateName> {
-        pairs.sort_by(|left, right| left.0.cmp(&right.0));
+        pairs.sort_by(|left, right| {
+            crate::pause::step();
+            left.0.cmp(&right.0)
+        });
         let twice = pairs.array_windows().position(|[left, right]| left.0 == right.0);
         match twice.and_then(|at| pairs.get(at)) {
             Some((name, _)) => Err(DuplicateName(name.clone())),

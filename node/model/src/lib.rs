@@ -39,6 +39,7 @@ pub mod key_attributes;
 pub mod limits;
 pub mod number;
 pub mod object_store;
+pub mod pause;
 #[cfg(planted)]
 pub mod planted;
 pub mod region;

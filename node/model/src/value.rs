@@ -61,6 +61,7 @@ impl AttributeValue {
     /// Size in bytes by the service's rule, the attribute's name not counted ("DynamoDB item sizes
     /// and formats", developer guide).
     pub fn size(&self) -> usize {
+        crate::pause::step();
         match self {
             Self::S(text) => text.len(),
             Self::N(number) => number.size(),

@@ -264,6 +264,7 @@ fn old_words(error: ValueError) -> ApiError {
 
 impl Write {
     fn checked(request: WriteRequest) -> Result<Self, ApiError> {
+        stator_model::pause::point();
         match (request.put, request.delete) {
             (Some(PutRequest(Some(Attributes(item)))), None) => {
                 let item = item.map_err(old_words)?;

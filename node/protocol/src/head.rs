@@ -131,18 +131,18 @@ impl Credentials<'_> {
     }
 
     fn check_header(&self, header: &str) -> Result<(), ApiError> {
-        // One pass over bytes: this is done for every request.
+        // One search for one byte: this is done for every request.
         let [mut credential, mut signature, mut signed_headers] = [false; 3];
-        for part in header.as_bytes().split(|byte| matches!(byte, b',' | b' ')) {
-            let has = |name: &[u8]| part.strip_prefix(name).is_some_and(|value| !value.is_empty());
-            match part.first() {
-                Some(b'C') => credential |= has(b"Credential="),
-                Some(b'S') => {
-                    signature |= has(b"Signature=");
-                    signed_headers |= has(b"SignedHeaders=");
-                }
-                Some(_) | None => {}
-            }
+        let is_border = |byte: &u8| matches!(byte, b',' | b' ');
+        for at in memchr::memchr_iter(b'=', header.as_bytes()) {
+            let (before, value) = header.as_bytes().split_at(at + 1);
+            let has = |name: &[u8]| {
+                before.strip_suffix(name).is_some_and(|rest| rest.last().is_none_or(is_border))
+                    && !value.first().is_none_or(is_border)
+            };
+            credential |= has(b"Credential=");
+            signature |= has(b"Signature=");
+            signed_headers |= has(b"SignedHeaders=");
         }
         let mut missing = String::new();
         for (name, is_there) in [

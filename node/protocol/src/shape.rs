@@ -178,7 +178,7 @@ impl Scope {
 /// SerializationException: without a message if the body is not JSON, else for the first JSON value
 /// of a wrong kind. ValidationException for an error of a value that no shape took for itself.
 pub fn parse<T: Shape>(body: &[u8]) -> Result<T, ApiError> {
-    let text = std::str::from_utf8(body).map_err(|_| ApiError::unparsable())?;
+    let text = simdutf8::basic::from_utf8(body).map_err(|_| ApiError::unparsable())?;
     let scope = Scope::default();
     let mut json = serde_json::Deserializer::from_str(text);
     let parsed = Read::<T>::new(&scope).deserialize(&mut json);
@@ -196,7 +196,7 @@ pub fn parse<T: Shape>(body: &[u8]) -> Result<T, ApiError> {
 /// Whether a body is one JSON document. The service finds out before it looks at the target and the
 /// credentials; a server that likes to read a good body once asks only when those are in error.
 pub fn is_json(body: &[u8]) -> bool {
-    let Ok(text) = std::str::from_utf8(body) else {
+    let Ok(text) = simdutf8::basic::from_utf8(body) else {
         return false;
     };
     let mut json = serde_json::Deserializer::from_str(text);
@@ -307,6 +307,7 @@ impl<'de, T: Shape> DeserializeSeed<'de> for Read<'_, T> {
     type Value = T;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<T, D::Error> {
+        stator_model::pause::step();
         deserializer.deserialize_any(self)
     }
 }

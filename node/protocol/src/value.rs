@@ -13,6 +13,7 @@ use bytes::Bytes;
 use serde::de::MapAccess;
 use stator_model::item::DuplicateName;
 use stator_model::number::NumberError;
+use stator_model::pause;
 use stator_model::{AttributeMap, AttributeValue, Number, limits};
 
 use crate::shape::{Name, Read, duplicate};
@@ -417,13 +418,16 @@ fn binary_set(set: Vec<Blob>, scope: &Scope) -> AttributeValue {
 
 /// The service returns the members of a set in order, not as they were written.
 fn in_order<T: Ord>(mut set: Vec<T>) -> Vec<T> {
-    set.sort_unstable();
+    set.sort_unstable_by(|left, right| {
+        pause::step();
+        left.cmp(right)
+    });
     set
 }
 
 fn has_duplicates<T: Eq + Hash>(set: &[T]) -> bool {
     let mut seen = HashSet::with_capacity(set.len());
-    !set.iter().all(|member| seen.insert(member))
+    !set.iter().inspect(|_| pause::step()).all(|member| seen.insert(member))
 }
 
 /// On the wire a number is a JSON string; a JSON number is a value of the wrong kind.

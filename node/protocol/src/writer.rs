@@ -160,12 +160,15 @@ impl JsonWriter {
 
 /// Whether a byte must be escaped in a JSON string. Bytes of 0x80 and more are parts of characters.
 const fn needs_escape(byte: u8) -> bool {
-    byte < 0x20 || byte == b'"' || byte == b'\\'
+    (byte < 0x20) | (byte == b'"') | (byte == b'\\')
 }
 
 fn is_clean(bytes: &[u8]) -> bool {
     // Whole chunks without an early exit: the compiler turns each into a few vector instructions.
-    bytes.chunks(32).all(|chunk| !chunk.iter().fold(false, |any, &byte| any | needs_escape(byte)))
+    let is_clean =
+        |bytes: &[u8]| bytes.iter().fold(0, |any, &byte| any | u8::from(needs_escape(byte))) == 0;
+    let (chunks, rest) = bytes.as_chunks::<64>();
+    chunks.iter().all(|chunk| is_clean(chunk)) && is_clean(rest)
 }
 
 fn push_escaped(out: &mut Vec<u8>, bytes: &[u8]) {

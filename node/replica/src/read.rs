@@ -56,6 +56,7 @@ pub fn prefetch(
     handle: &ReplicaHandle,
     command: &ItemCommand,
 ) -> Result<Prefetched, Error> {
+    stator_model::pause::point();
     // The applied index is read first: what is read then is at least as new.
     let applied = handle.applied();
     let stored = engine.get(handle.tablet(), &keys::item_key(command.location()))?;

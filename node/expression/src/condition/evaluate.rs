@@ -74,6 +74,7 @@ enum Elements<'i> {
 
 impl<'i> Evaluation<'i> {
     fn holds(&mut self, condition: &'i Condition) -> bool {
+        stator_model::pause::point();
         match condition {
             Condition::And(parts) => parts.iter().all(|part| self.holds(part)),
             Condition::Or(parts) => parts.iter().any(|part| self.holds(part)),

@@ -2,7 +2,7 @@
 
 use super::reader::{put_blob, put_length};
 use super::{DEPTH, tag};
-use crate::{AttributeMap, AttributeValue, Number};
+use crate::{AttributeMap, AttributeValue, Number, pause};
 
 /// The bit of a number's first byte that says: negative.
 pub(super) const NEGATIVE: u8 = 0x80;
@@ -22,6 +22,7 @@ pub(super) fn attributes(map: &AttributeMap, depth: usize, out: &mut Vec<u8>) {
 
 /// Appends a value that lies below `depth` others.
 pub(super) fn value(value: &AttributeValue, depth: usize, out: &mut Vec<u8>) {
+    pause::step();
     match value {
         AttributeValue::S(text) => tagged(tag::S, text.as_bytes(), out),
         AttributeValue::N(decimal) => {

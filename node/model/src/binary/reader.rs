@@ -155,7 +155,7 @@ impl<'a> Reader<'a> {
     pub fn text(&mut self) -> Result<&'a str, Malformed> {
         let bytes = self.blob()?;
         let at = self.offset - bytes.len();
-        std::str::from_utf8(bytes)
+        simdutf8::compat::from_utf8(bytes)
             .map_err(|error| self.malformed_at(at + error.valid_up_to(), Problem::Text))
     }
 

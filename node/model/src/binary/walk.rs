@@ -4,7 +4,7 @@
 use super::encode::{COEFFICIENT_BYTES, HAS_EXPONENT, NEGATIVE};
 use super::reader::{Malformed, Problem, Reader};
 use super::{DEPTH, tag};
-use crate::{Number, ValueVisitor};
+use crate::{Number, ValueVisitor, pause};
 
 /// The bytes that a list or map counts for itself.
 const CONTAINER: usize = 3;
@@ -47,6 +47,7 @@ pub(super) fn value<V: ValueVisitor + ?Sized>(
     visitor: &mut V,
     depth: usize,
 ) -> Result<usize, Malformed> {
+    pause::step();
     let at = reader.offset();
     match reader.byte()? {
         tag::S => reader.text().map(|text| {
@@ -116,6 +117,7 @@ fn elements<V: ValueVisitor + ?Sized>(
     }
     let mut size = 0;
     for _ in 0..count {
+        pause::step();
         size += element(reader, visitor, set)?;
     }
     visitor.end();
