@@ -53,7 +53,7 @@ use splits::{PendingSplit, Splits};
 use tablets::Tablets;
 
 /// Bytes that are proposed for one log task, but for the last entry: what comes next waits until all of them are synced.
-const PROPOSED: u64 = 1 << 20;
+const PROPOSED: u64 = crate::entry::FULL_BYTES as u64;
 
 /// A replica and the state machine above it.
 struct Replica {

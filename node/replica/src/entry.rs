@@ -23,6 +23,8 @@ pub const LONGEST_ENTRY: usize = 8 << 20;
 /// An entry takes nothing more once it has this part of the longest. What comes last may be as long as the rest: an item with
 /// its entries in local indexes and its record, a feed, or a step of upkeep.
 const CLOSED_AT: usize = 8;
+/// Nor once it has so many bytes. Small writes to other partitions wait for it at each thread, and at the disk of each replica.
+pub(crate) const FULL_BYTES: usize = 256 << 10;
 /// Bytes of the effects of one step of upkeep, but for the last of them.
 pub(crate) const STEP_BYTES: usize = 1 << 20;
 
@@ -184,7 +186,7 @@ pub(crate) struct Room {
 impl Room {
     /// That of an entry of a group whose members take so many bytes.
     pub(crate) fn new(longest: usize) -> Self {
-        Self { closed_at: longest / CLOSED_AT, bytes: 0, weighed: 0 }
+        Self { closed_at: (longest / CLOSED_AT).min(FULL_BYTES), bytes: 0, weighed: 0 }
     }
 
     /// Whether something more may go into an entry that has these effects.
