@@ -13,7 +13,8 @@
 //!   snapshot holds half of it.
 //! - Memory has one bound for all keyspaces; fjall's own setting for that does nothing.
 //! - A keyspace whose commits wait is compacted although nothing is flushed (`backlog`).
-//! - Tables reach the disk little by little, so that the log's syncs never wait for long (`spread`).
+//! - Tables reach the disk little by little, so that the log's syncs never wait for long (`spread`). For the same reason
+//!   compactions pause (`pace`), and the space of deleted files comes back in steps (`deleted`).
 //! - A tablet that comes in order is written once, straight to tables (`ingest`).
 //! - What background work may need of the disk is known before it is too late (`room`).
 //! - Tablets are dropped and their space comes back (`reclaim`).
@@ -37,6 +38,7 @@ use crate::{
 };
 
 mod backlog;
+mod deleted;
 mod filter;
 mod format;
 mod fresh;
@@ -44,6 +46,7 @@ mod gate;
 mod ingest;
 mod memory;
 mod open;
+mod pace;
 mod persist;
 mod reclaim;
 mod room;
@@ -51,6 +54,7 @@ mod sealed;
 mod search;
 mod spread;
 mod tables;
+mod upkeep;
 mod view;
 
 pub use open::Options;
@@ -75,6 +79,8 @@ pub struct FjallEngine {
     cut: Option<(PathBuf, u64)>,
     poisoned: Arc<AtomicBool>,
     backlog: backlog::Backlog,
+    pace: Arc<pace::Pace>,
+    _upkeep: upkeep::Upkeep,
     _spread: Option<spread::Spread>,
     db: Database,
 }

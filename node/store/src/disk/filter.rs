@@ -1,4 +1,5 @@
-//! The compaction filter that destroys what dropped tablets left in tables shared with others.
+//! The compaction filter that destroys what dropped tablets left in tables shared with others. It sees each item, so it is
+//! also where a compaction keeps its [`Pace`].
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -7,6 +8,8 @@ use fjall::compaction::filter::{
     CompactionFilter, CompactionFilterResult, Context, Factory, ItemAccessor, Verdict,
 };
 use stator_model::TabletId;
+
+use super::pace::Pace;
 
 /// The dropped tablets of which something may be left. Prefixes are never reused, so nothing that
 /// lives can get into this set. Not on disk: at start the caller drops again what no group names.
@@ -43,6 +46,7 @@ impl Dropped {
 pub(super) struct DropFilters {
     pub(super) keyspace: u8,
     pub(super) dropped: Arc<Dropped>,
+    pub(super) pace: Arc<Pace>,
 }
 
 impl Factory for DropFilters {
@@ -56,6 +60,8 @@ impl Factory for DropFilters {
         Box::new(DropFilter {
             prefixes: prefixes.map(|tablet| tablet.prefix.to_be_bytes()).collect(),
             last: None,
+            pace: Arc::clone(&self.pace),
+            merged: 0,
         })
     }
 }
@@ -64,6 +70,9 @@ struct DropFilter {
     prefixes: BTreeSet<[u8; 8]>,
     /// The prefix asked about last, and whether it is dropped: keys come in order.
     last: Option<([u8; 8], bool)>,
+    pace: Arc<Pace>,
+    /// Bytes since the last pause.
+    merged: usize,
 }
 
 impl DropFilter {
@@ -88,6 +97,8 @@ impl CompactionFilter for DropFilter {
         item: ItemAccessor<'_>,
         _context: &Context,
     ) -> CompactionFilterResult {
+        self.merged += item.key().len() + item.value()?.len();
+        self.pace.merged(&mut self.merged);
         // Destroy leaves no tombstone: older versions below may show again, unread.
         Ok(if self.is_dropped(item.key()) { Verdict::Destroy } else { Verdict::Keep })
     }

@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 use std::thread;
 
 use super::Options;
-use super::filter::Dropped;
 use super::format::{self, Format};
 use super::open::create;
 use crate::Result;
@@ -38,7 +37,8 @@ pub(super) fn make(path: &Path, options: &Options) -> Result<Option<Format>> {
 /// What was copied to `path`, files and folders. Whatever is in the way, the slow way says it better.
 fn copied(path: &Path, options: &Options) -> Option<(Format, Vec<PathBuf>)> {
     let made = tempfile::Builder::new().prefix("stator-").tempdir_in(MEMORY).ok()?;
-    let (db, keyspaces) = create(made.path(), options, &Dropped::default().into()).ok()?;
+    let (db, keyspaces) =
+        create(made.path(), options, (&Default::default(), &Default::default())).ok()?;
     let format = Format { keyspaces: keyspaces.iter().map(|keyspace| keyspace.id()).collect() };
     // Ends its threads, which may still write.
     drop((keyspaces, db));

@@ -10,9 +10,12 @@ use fjall::compaction::Leveled;
 use fjall::compaction::filter::Factory;
 use fjall::{CompressionType, Database, Keyspace, KeyspaceCreateOptions, LsmError, PersistMode};
 
+use super::deleted::Deleted;
 use super::filter::{DropFilters, Dropped};
 use super::format::{self, Format};
+use super::pace::Pace;
 use super::sealed::{self, Note};
+use super::upkeep::Upkeep;
 use super::{FjallEngine, backlog, fresh, gate, memory, reclaim, spread};
 use crate::error::EngineFailure;
 use crate::journal::CheckedJournals;
@@ -29,7 +32,7 @@ pub(super) const TABLE_BYTES: u64 = 16 * MIB;
 
 /// So many flushed tables are merged into the next level at once. Each merge rewrites all of that level, for items come in no
 /// order: with 8 instead of fjall's 4 writes cost half the compaction, and reads as much as before.
-const RUNS: u8 = 8;
+pub(super) const RUNS: u8 = 8;
 
 const WORKERS: NonZeroUsize = NonZeroUsize::new(4).unwrap();
 
@@ -106,9 +109,9 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
         }
         None => fresh::make(path, &options)?,
     };
-    let dropped = Arc::new(Dropped::default());
+    let (dropped, pace) = (Arc::new(Dropped::default()), Arc::new(Pace::default()));
     let journaling = options.journaling(path);
-    let opened = create(path, &options, &dropped);
+    let opened = create(path, &options, (&dropped, &pace));
     let (db, keyspaces) = opened.map_err(|error| name_file(path, existing.as_ref(), error))?;
     let format = Format { keyspaces: keyspaces.iter().map(|keyspace| keyspace.id()).collect() };
     match existing {
@@ -131,6 +134,8 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
         search: Arc::clone(&search),
         poisoned: Arc::clone(&poisoned),
     });
+    let deleted = Deleted::new(path, Arc::clone(&note));
+    let upkeep = Upkeep::start((db.clone(), Arc::clone(&keyspaces)), Arc::clone(&pace), deleted);
     let engine = FjallEngine {
         path: path.to_path_buf(),
         memory,
@@ -146,6 +151,8 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
         cut: journals.cut,
         poisoned,
         backlog: backlog.map_err(|error| Error::io("opening", path, error))?,
+        pace,
+        _upkeep: upkeep.map_err(|error| Error::io("opening", path, error))?,
         _spread: spread,
         db,
     };
@@ -187,18 +194,23 @@ fn lock(path: &Path) -> Result<File> {
 pub(super) fn create(
     path: &Path,
     options: &Options,
-    dropped: &Arc<Dropped>,
+    filters: (&Arc<Dropped>, &Arc<Pace>),
 ) -> Result<(Database, Arc<[Keyspace]>)> {
-    let db = open_database(path, options, dropped)?;
+    let db = open_database(path, options, filters)?;
     let keyspaces = open_keyspaces(path, &db, options)?;
     Ok((db, keyspaces))
 }
 
-fn open_database(path: &Path, options: &Options, dropped: &Arc<Dropped>) -> Result<Database> {
-    let dropped = Arc::clone(dropped);
+fn open_database(
+    path: &Path,
+    options: &Options,
+    (dropped, pace): (&Arc<Dropped>, &Arc<Pace>),
+) -> Result<Database> {
+    let (dropped, pace) = (Arc::clone(dropped), Arc::clone(pace));
     let filters = move |name: &str| {
         let keyspace = (0..KEYSPACES).find(|&id| keyspace_name(id) == name)?;
-        let filters = DropFilters { keyspace, dropped: Arc::clone(&dropped) };
+        let filters =
+            DropFilters { keyspace, dropped: Arc::clone(&dropped), pace: Arc::clone(&pace) };
         Some(Arc::new(filters) as Arc<dyn Factory>)
     };
     Database::builder(path)

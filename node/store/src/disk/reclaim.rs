@@ -1,6 +1,7 @@
 //! Dropping tablets, and getting their space back.
 //!
-//! A drop takes these steps, in this order:
+//! A tablet that holds little is deleted key by key: a flush takes a dozen syncs, some of them while commits wait. Any other drop
+//! takes these steps, in this order:
 //!
 //! 1. The keyspace's memtable is sealed and flushed, so that the journals hold nothing that the tables
 //!    do not. That is noted ([`super::sealed`]): from here on its tables say less and less of what it had.
@@ -40,7 +41,7 @@ use super::FjallEngine;
 use super::backlog::is_compacting;
 use crate::batch::full_key;
 use crate::engine::{check_tablet, prefix_end};
-use crate::{Batch, ReadView as _, Result};
+use crate::{Batch, Engine as _, ReadView as _, Result};
 
 /// How long to wait before looking again whether a flush has ended.
 const PAUSE: Duration = Duration::from_millis(2);
@@ -52,6 +53,9 @@ const READS_A_LOOK: usize = 10_000;
 
 /// How many keys are deleted again in one go.
 const DELETED_AT_ONCE: usize = 1_000;
+
+/// A tablet with no more bytes of keys and values holds little.
+const SMALL_BYTES: usize = 16 * 1024;
 
 /// The key of the marker, in each keyspace: the prefix that no tablet has.
 const MARKER_KEY: [u8; 8] = [0; 8];
@@ -78,10 +82,36 @@ struct Grave {
 pub(super) fn drop_tablets(engine: &FjallEngine, tablets: &[TabletId]) -> Result<()> {
     tablets.iter().try_for_each(|&tablet| check_tablet(tablet))?;
     engine.check_poison()?;
-    for (keyspace, tablets) in by_keyspace(tablets) {
+    let mut large = Vec::new();
+    for &tablet in tablets {
+        match deletion_of_small(engine, tablet)? {
+            Some(deletion) => engine.commit_unchecked(deletion)?,
+            None => large.push(tablet),
+        }
+    }
+    for (keyspace, tablets) in by_keyspace(&large) {
         drop_in(engine, keyspace, &tablets)?;
     }
     Ok(())
+}
+
+/// What deletes all of a tablet; `None` if it holds much, has tables of its own, or a commit to its keyspace would wait.
+fn deletion_of_small(engine: &FjallEngine, tablet: TabletId) -> Result<Option<Batch>> {
+    if has_tables(engine.keyspace(tablet.keyspace)?, tablet.prefix)
+        || engine.pressure(tablet.keyspace).should_skip()
+    {
+        return Ok(None);
+    }
+    let (view, mut deletion, mut bytes) = (engine.view(), Batch::new(), 0);
+    for entry in view.scan(tablet, Bound::Unbounded, Bound::Unbounded) {
+        let (key, value) = entry?;
+        bytes += key.len() + value.len();
+        if bytes > SMALL_BYTES {
+            return Ok(None);
+        }
+        deletion.delete(tablet, &key);
+    }
+    Ok(Some(deletion))
 }
 
 /// See [`crate::Engine::reclaim`].
@@ -224,11 +254,13 @@ fn drop_ranges(
     if find(keyspace).is_empty() {
         return Ok(false);
     }
-    wait_for_rest(keyspace);
+    engine.pace.hurry(|| wait_for_rest(keyspace));
     settle(engine, keyspace)?;
     let before = keyspace.tree.current_version();
     for range in find(keyspace) {
-        engine.written(keyspace.tree.drop_range(range).map_err(fjall::Error::from))?;
+        engine.written(
+            engine.pace.hurry(|| keyspace.tree.drop_range(range)).map_err(fjall::Error::from),
+        )?;
     }
     // The number that the drop itself took is below the one that comes next.
     let until = engine.db.supervisor.snapshot_tracker.get().saturating_sub(1);

@@ -78,6 +78,11 @@ impl Note {
         Ok(())
     }
 
+    /// Returns once no journal is read that was opened before the call.
+    pub(super) fn wait_for_readers(&self) {
+        drop(self.sealed.lock());
+    }
+
     /// Before tables of a keyspace go: of the journals that it does not need, because its tables have all
     /// that is in them, the note asks no longer how new those tables are.
     pub(super) fn settle(&self, keyspace: u64, flushed: Option<u64>) -> Result<()> {

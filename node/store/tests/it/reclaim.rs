@@ -121,6 +121,17 @@ fn what_lies_between_other_tablets_goes_when_it_is_compacted() {
 }
 
 #[test]
+fn a_tablet_that_holds_little_is_dropped_without_a_flush() {
+    let dir = tempfile::tempdir().unwrap();
+    let engine = FjallEngine::open(dir.path(), options()).unwrap();
+    let [kept, dropped] = [tablet(0, 1), tablet(0, 2)];
+    fill(&engine, &[kept, dropped], 5);
+    engine.drop_tablet(dropped).unwrap();
+    assert_eq!((engine.tablets().unwrap(), tables(&engine)), (vec![kept], 0));
+    check_filled(&engine, kept, 5);
+}
+
+#[test]
 fn a_drop_holds_through_a_crash_once_it_is_repeated() {
     let (dir, engine) = tiny_store();
     let [kept, dropped] = [tablet(0, 1), tablet(0, 2)];
