@@ -12,8 +12,8 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use stator_admin::api::{
     AccessKeys, Backup, Backups, CheckArchive, Checked, Command, DeclareRemote, DeclareReplicas,
     DeclareStore, DeclareTable, Id, Membership, NewAccessKey, NewBackup, Nodes, Partition,
-    Partitions, Refused, Regions, ReleaseTable, Replicas, Reset, ScaleUnits, Status, Store, Stores,
-    Tables,
+    Partitions, Refused, Regions, ReleaseTable, Replicas, Reset, ScaleUnits, SlowRequests, Status,
+    Store, Stores, Tables,
 };
 use stator_model::PartitionId;
 
@@ -72,6 +72,11 @@ impl Client {
     /// How far a node has come on its way into the cluster.
     pub async fn membership(&self) -> Result<Membership, Error> {
         self.get("/v1/membership").await
+    }
+
+    /// The slowest requests of a node.
+    pub async fn slow(&self) -> Result<SlowRequests, Error> {
+        self.get("/v1/slow").await
     }
 
     /// All nodes.

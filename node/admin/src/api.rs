@@ -5,6 +5,7 @@
 //! | `GET /v1/status` | [`Status`] |
 //! | `GET /v1/nodes` | [`Nodes`] |
 //! | `GET /v1/membership` | [`Membership`] of the node that is asked, from its first moment on |
+//! | `GET /v1/slow` | [`SlowRequests`] of the node that is asked |
 //! | `GET /v1/partitions`, `?after=p1000` | [`Partitions`], a page of them |
 //! | `POST /v1/commands` with a [`Command`] | `{}`, once it is decided and the node that was asked knows |
 //! | `GET /v1/tables`, `?after=NAME` | [`Tables`], a page of them |
@@ -52,6 +53,7 @@ mod object_store;
 mod refused;
 mod region;
 mod scaling;
+mod slow;
 mod table;
 mod throughput;
 
@@ -73,6 +75,7 @@ pub use region::{
     DeclareRemote, DeclareReplicas, REGIONS_LEVEL, Regions, Remote, Replica, Replicas,
 };
 pub use scaling::{Policy, ScaleUnits, Scaled, Target, Units};
+pub use slow::{SlowRequest, SlowRequests, SlowStep};
 pub use table::{DeclareTable, Fate, Index, Owner, ReleaseTable, Table, TableStatus, Tables};
 pub use throughput::Throughput;
 

@@ -157,11 +157,12 @@ impl Admin {
         let link = NodeLink::default();
         let Options { tls, protect_metrics, connections, head_time, resets } = options;
         let probes = probes(Arc::clone(&health));
+        let slow = Arc::clone(&metrics.slow);
         let metrics = Router::new().route("/metrics", get(scrape).with_state(metrics));
         let others = if protect_metrics { Router::new() } else { metrics.clone() };
         let others = others.merge(probes.clone()).fallback(api::forbidden);
         let operators =
-            api::router(Arc::clone(&link), &health, resets).merge(probes).merge(metrics);
+            api::router(Arc::clone(&link), &health, slow, resets).merge(probes).merge(metrics);
         let routers = Routers { operators, others };
         let tls = tls.map(Arc::new);
         if let Some(tls) = &tls {

@@ -105,6 +105,10 @@ impl Console {
                     (self.client.partitions().await?, self.client.nodes().await?);
                 self.show(&partitions, || show::partitions(&partitions.partitions, &nodes.nodes));
             }
+            AdminCommand::Slow => {
+                let slow = self.client.slow().await?;
+                self.show(&slow, || show::slow(&slow.requests, clock::wall()));
+            }
             AdminCommand::Drain { node, no_wait } => return self.drain(node, !no_wait).await,
             AdminCommand::Activate { node } => {
                 let node = self.node(node).await?;

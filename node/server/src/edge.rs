@@ -5,30 +5,33 @@
 //! writes. Nothing here survives a crash, and nothing here needs to.
 //!
 //! ```text
-//! listen ──► TLS ──► guard (bytes, time) ──► hyper ──► answer: access key ► body ► signature ► checks ► Service ► reply
+//! listen ──► TLS ──► connection: head ──► answer: access key ► body ► signature ► checks ► Service ──► reply
 //! ```
 //!
-//! A client that goes away does not cancel its request: connections may be half closed, so hyper does
-//! not look for the client's end while an answer is being made. The answer is made to its end and
-//! dropped.
+//! HTTP is read and written here, and not by hyper: ADR 22 has the reasons.
 
 mod answer;
 mod body;
 mod budget;
 mod certificate;
-mod framing;
-mod guard;
+mod chunks;
+mod connection;
+mod head;
 mod limits;
 mod listen;
+mod record;
 mod reply;
 mod sidecars;
 mod signatures;
+mod socket;
+mod stopwatch;
 mod sts;
+mod table_changes;
 
 use std::future::Future;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
-use bytes::Bytes;
 use stator_access::{Caller, Callers};
 use stator_admin::api::{Failure, Reset};
 use stator_catalog::AccessKey;
@@ -36,11 +39,11 @@ pub use stator_coordinator::items::Sent;
 use stator_model::RemoteCluster;
 use stator_operation::{Reply, Request};
 use stator_protocol::ApiError;
-use tokio::runtime::Handle;
+use tokio::sync::Notify;
 
-pub(crate) use answer::{TARGET, signed_for, single};
 pub use certificate::Certificate;
-pub use framing::{Framing, Refusal, Refused, Stage};
+pub use chunks::{Chunks, MalformedChunk};
+pub use head::{Head, Length, Refusal};
 pub use limits::Limits;
 pub(crate) use listen::accept_failed;
 pub use listen::{Listener, Port};
@@ -48,15 +51,31 @@ pub(crate) use reply::{CHECKSUM, REQUEST_ID};
 
 use self::budget::Budget;
 use self::sidecars::Sidecars;
+use self::table_changes::TableChanges;
 use crate::ACCOUNT;
 use crate::config::Audit;
 use crate::lines::Lines;
 use crate::metrics::Metrics;
 use crate::node::Node;
-use crate::turns::{Apart, Turns};
+pub use crate::turns::Apart;
+use crate::turns::Turns;
 
 /// Whose requests they are: the access key that they name, which is not verified where it is only asked how much they take.
 type Client = Arc<str>;
+
+/// The region that a request with this header `Authorization` is signed for.
+pub(crate) fn signed_for(authorization: &str) -> Option<&str> {
+    credential(authorization)?.nth(2)
+}
+
+/// The parts of its credential: key, date, region, and what follows.
+fn credential(authorization: &str) -> Option<impl Iterator<Item = &str>> {
+    // To search for one character costs a fraction of a search for a word.
+    let mut sides =
+        memchr::memchr_iter(b'=', authorization.as_bytes()).map(|at| authorization.split_at(at));
+    let (_, value) = sides.find(|(before, _)| before.ends_with("Credential"))?;
+    Some(value.strip_prefix('=')?.split('/'))
+}
 
 /// What answers requests: the node, behind its threads.
 pub trait Service: Send + Sync + 'static {
@@ -105,8 +124,12 @@ pub trait Service: Send + Sync + 'static {
 }
 
 impl<S: Service> Service for Arc<S> {
-    async fn call(&self, request: Request, sent: Sent<'_>) -> Result<Reply, ApiError> {
-        S::call(self, request, sent).await
+    fn call(
+        &self,
+        request: Request,
+        sent: Sent<'_>,
+    ) -> impl Future<Output = Result<Reply, ApiError>> + Send {
+        S::call(self, request, sent)
     }
 
     async fn reset(&self) -> Option<Result<Reset, Failure>> {
@@ -142,7 +165,8 @@ pub struct Edge<S> {
     /// For answers that may be large.
     turns: Arc<Turns<Client>>,
     /// For what takes long.
-    apart: Apart<Client>,
+    apart: Apart,
+    table_changes: TableChanges,
     /// The regions that may be signed for; any if there are none. `None`: any credentials are accepted.
     signed_regions: Option<Vec<String>>,
     callers: Callers,
@@ -152,11 +176,14 @@ pub struct Edge<S> {
     /// Of credentials that were rejected.
     rejections: Arc<Lines>,
     /// What `GET /` answers.
-    healthy: Bytes,
+    healthy: String,
     /// Of requests that failed.
     lines: Arc<Lines>,
     /// `None`: a sidecar is a client like any other.
     sidecars: Option<Sidecars>,
+    /// Whether connections end once they are idle. `stop` wakes them when that begins.
+    is_stopping: AtomicBool,
+    stop: Notify,
 }
 
 impl<S: Service> Edge<S> {
@@ -167,13 +194,14 @@ impl<S: Service> Edge<S> {
         region: &str,
         limits: Limits,
         metrics: Arc<Metrics>,
-        apart: Handle,
+        apart: Apart,
     ) -> Self {
         Self {
             service,
             budget: Arc::new(Budget::new(limits.bytes_in_flight)),
             turns: Turns::new(limits.threads / 2),
-            apart: Apart::new(apart),
+            apart,
+            table_changes: TableChanges::new(),
             limits: Arc::new(limits),
             metrics,
             signed_regions: None,
@@ -181,9 +209,11 @@ impl<S: Service> Edge<S> {
             anybody: Arc::new(Caller::unrestricted(ACCOUNT, "dev")),
             audit: Arc::default(),
             rejections: Arc::default(),
-            healthy: Bytes::from(format!("healthy: dynamodb.{region}.amazonaws.com ")),
+            healthy: format!("healthy: dynamodb.{region}.amazonaws.com "),
             lines: Arc::default(),
             sidecars: None,
+            is_stopping: AtomicBool::new(false),
+            stop: Notify::new(),
         }
     }
 

@@ -29,6 +29,7 @@ pub mod random;
 mod regions;
 mod reset;
 mod sidecar;
+mod slow;
 mod turns;
 
 /// The account that ARNs name: all zeros, as in DynamoDB Local.

@@ -39,6 +39,7 @@ pub(crate) use self::sidecar::SidecarMetrics;
 pub(crate) use self::statements::StatementPlans;
 pub(crate) use self::store::StoreMetrics;
 pub(crate) use self::subscribers::register_subscribers;
+use crate::slow::Slow;
 
 /// Upper bounds in seconds: from a cached read to the longest that a client waits.
 const DURATIONS: &[f64] = &[
@@ -107,6 +108,8 @@ pub struct Metrics {
     pub(crate) bytes_received: IntCounter,
     /// Bytes written to clients.
     pub(crate) bytes_sent: IntCounter,
+    /// The requests behind the last buckets of the durations.
+    pub(crate) slow: Arc<Slow>,
 }
 
 /// The families of the threads below the edge.
@@ -114,6 +117,7 @@ pub(crate) struct NodeMetrics {
     pub(crate) log: Arc<LogMetrics>,
     pub(crate) store: StoreMetrics,
     pub(crate) replica: ReplicaMetrics,
+    pub(crate) slow: Arc<Slow>,
     /// For metrics that are computed at a scrape.
     pub(crate) registry: Registry,
 }
@@ -204,6 +208,7 @@ impl Metrics {
                 "stator_server_sent_bytes_total",
                 "Bytes sent to clients.",
             )?,
+            slow: Arc::default(),
             registry,
         })
     }
@@ -217,6 +222,7 @@ impl Metrics {
             log: Arc::new(LogMetrics::new(&self.registry)?),
             store: StoreMetrics::new(&self.registry)?,
             replica: ReplicaMetrics::new(&self.registry)?,
+            slow: Arc::clone(&self.slow),
             registry: self.registry.clone(),
         })
     }

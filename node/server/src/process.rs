@@ -200,7 +200,7 @@ fn dev(options: &Dev) -> Result<(), StartError> {
         let (limits, metrics) = (around.limits.clone(), Arc::clone(&around.metrics));
         let waited = if options.eventual { Vec::new() } else { nodes.to_vec() };
         let service = AtOnce::new(node, waited, true);
-        let apart = workers.apart.handle().clone();
+        let apart = workers.apart.clone();
         let [node] = &nodes;
         let edge = Edge::new(service, &options.region, limits, metrics, apart);
         let edge = Arc::new(edge.serving_sidecars(Arc::clone(node)));

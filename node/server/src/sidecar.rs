@@ -7,6 +7,7 @@
 mod bodies;
 mod connections;
 mod credentials;
+mod headers;
 mod ports;
 mod upstream;
 

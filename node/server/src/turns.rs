@@ -5,19 +5,27 @@
 //! Clients come one after the other, however much each of them wants: one with a thousand Scans waits behind itself.
 //! What could not begin for long is given up, so that nothing is done for clients that have gone meanwhile.
 //!
-//! What is known to take long is done [`Apart`], on threads that give way to all others.
+//! What is known to take long is done [`Apart`].
 
+mod apart;
+
+use std::cell::Cell;
 use std::collections::VecDeque;
 use std::future::{Future, poll_fn};
 use std::pin::{Pin, pin};
+use std::rc::Rc;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::task::ready;
+use std::task::{Context, Poll, ready};
 use std::thread;
 use std::time::Duration;
 
-use tokio::runtime::Handle;
+use stator_model::pause;
 use tokio::sync::oneshot::{Receiver, Sender, channel};
 use tokio::time::timeout;
+
+pub use self::apart::Apart;
+pub(crate) use self::apart::threads_apart;
+use crate::priority::Yielding;
 
 /// The threads that answer requests, for each node of the process.
 pub(crate) fn threads() -> usize {
@@ -27,40 +35,6 @@ pub(crate) fn threads() -> usize {
 
 /// A body of more bytes keeps a thread for milliseconds.
 pub(crate) const LARGE: usize = 128 << 10;
-
-/// The threads that large requests have for themselves. One core is left to small ones: the scheduler lets a thread go on for
-/// milliseconds before others get their turn, even one that gives way.
-pub(crate) fn threads_apart() -> usize {
-    thread::available_parallelism().map_or(1, |cores| cores.get() - 1).max(1)
-}
-
-/// Threads for work that is known to take long. They give way to those that answer small requests.
-pub(crate) struct Apart<C: Clone + Eq> {
-    turns: Arc<Turns<C>>,
-    threads: Handle,
-}
-
-impl<C: Clone + Eq + Send + Sync + 'static> Apart<C> {
-    pub(crate) fn new(threads: Handle) -> Self {
-        Self { turns: Turns::new(threads_apart()), threads }
-    }
-
-    /// Does this work for a client; `None` if it could not begin within `patience`.
-    pub(crate) async fn work<T: Send + 'static>(
-        &self,
-        client: &C,
-        patience: Duration,
-        work: impl Future<Output = T> + Send + 'static,
-    ) -> Option<T> {
-        let (turns, client) = (Arc::clone(&self.turns), client.clone());
-        let work = async move { turns.work(&client, patience, work).await };
-        match self.threads.spawn(work).await {
-            Ok(done) => done,
-            // The process ends. IMPORTANT: work that was cut off may be done, and no answer may say that it never began.
-            Err(_cut_off) => std::future::pending().await,
-        }
-    }
-}
 
 /// The turns that there are, and the clients that wait for one, each named by a `C`.
 pub(crate) struct Turns<C: Clone + Eq>(Mutex<Waiting<C>>);
@@ -87,8 +61,45 @@ impl<C: Clone + Eq> Turns<C> {
         patience: Duration,
         work: impl Future<Output = T>,
     ) -> Option<T> {
-        let mut first = Some(timeout(patience, self.queue(client)).await.ok()?);
         let mut work = pin!(work);
+        let go_on = |_turn, cx: &mut Context<'_>| {
+            let (yielding, is_alone) = (Yielding::begin(), Cell::new(true));
+            let pause = move || {
+                if yielding.yield_if_due() && is_alone.take() {
+                    wake_another_thread();
+                }
+            };
+            pause::allow(Rc::new(pause), || work.as_mut().poll(cx))
+        };
+        self.in_turns(client, patience, go_on).await
+    }
+
+    /// Waits for a turn, and returns while that is still kept for `length`; `false` if there was none within `patience`.
+    pub(crate) async fn keep(
+        self: &Arc<Self>,
+        client: &C,
+        patience: Duration,
+        length: Duration,
+    ) -> bool
+    where
+        C: Send + 'static,
+    {
+        let Ok(turn) = timeout(patience, self.queue(client)).await else { return false };
+        tokio::spawn(async move {
+            tokio::time::sleep(length).await;
+            drop(turn);
+        });
+        true
+    }
+
+    /// Like [`Self::work`], for work that gets a turn each time that it goes on, and drops it.
+    async fn in_turns<T>(
+        self: &Arc<Self>,
+        client: &C,
+        patience: Duration,
+        mut go_on: impl FnMut(Option<Turn<C>>, &mut Context<'_>) -> Poll<T>,
+    ) -> Option<T> {
+        let mut first = Some(timeout(patience, self.queue(client)).await.ok()?);
         let mut waits = None;
         let done = poll_fn(|cx| {
             let turn = match first.take() {
@@ -99,9 +110,7 @@ impl<C: Clone + Eq> Turns<C> {
                 }
             };
             waits = None;
-            let done = work.as_mut().poll(cx);
-            drop(turn);
-            done
+            go_on(turn.ok(), cx)
         });
         Some(done.await)
     }
@@ -111,6 +120,22 @@ impl<C: Clone + Eq> Turns<C> {
         self.state().queue(client, sender);
         self.hand_out();
         receiver
+    }
+
+    /// Has work that has a turn wait for another one, behind the other clients and before the rest of its own. `None` if no other
+    /// client waits.
+    fn queue_again(&self, client: &C) -> Option<Receiver<Turn<C>>> {
+        let waiting = &mut self.state().waiting;
+        if waiting.iter().all(|(waits, _)| waits == client) {
+            return None;
+        }
+        let own = waiting.iter().position(|(waits, _)| waits == client);
+        let mut work =
+            own.and_then(|at| waiting.remove(at)).map(|(_, work)| work).unwrap_or_default();
+        let (sender, receiver) = channel();
+        work.push_front(sender);
+        waiting.push_back((client.clone(), work));
+        Some(receiver)
     }
 
     fn hand_out(self: &Arc<Self>) {
@@ -124,6 +149,15 @@ impl<C: Clone + Eq> Turns<C> {
 
     fn state(&self) -> MutexGuard<'_, Waiting<C>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Has another thread of the runtime watch the sockets. If the one that did has found only one task, it has woken no other, and
+/// nothing is read until that task returns.
+fn wake_another_thread() {
+    // The last task is kept for this thread. Another one is woken for the first.
+    for _ in 0..2 {
+        tokio::spawn(std::future::ready(()));
     }
 }
 

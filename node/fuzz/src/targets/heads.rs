@@ -3,7 +3,7 @@
 use stator_model::UnixMillis;
 use stator_protocol::signature::{BodyHash, Received, Signed, SigningKey};
 use stator_protocol::{ContentType, Credentials, Target};
-use stator_server::edge::{Framing, Limits, Refusal, Stage};
+use stator_server::edge::{Chunks, Head, Length, Limits, MalformedChunk};
 
 /// Lines that are also looked at as headers of the API.
 const MOST_LINES: usize = 100;
@@ -12,10 +12,30 @@ const MOST_LINES: usize = 100;
 /// the pieces are.
 pub(crate) fn watch(input: &[u8]) {
     let Some((piece, bytes)) = input.split_first() else { return };
-    let limits = Limits::default();
-    let whole = verdict(std::iter::once(bytes), &limits);
-    let pieces = bytes.chunks(usize::from(*piece).max(1));
-    assert_eq!(whole, verdict(pieces, &limits), "cuts change nothing");
+    let (limits, piece) = (Limits::default(), usize::from(*piece).max(1));
+    if let Ok(Some(head)) = Head::parse(bytes, &limits) {
+        let (own, body) = bytes.split_at(head.bytes);
+        let verdict = |end: usize| {
+            let head = Head::parse(own.get(..end).unwrap_or_default(), &limits);
+            head.map(|head| head.map(|head| (head.bytes, head.length)))
+        };
+        assert_eq!(
+            verdict(own.len()),
+            Ok(Some((head.bytes, head.length))),
+            "its body changes nothing"
+        );
+        for end in [piece % own.len(), own.len().saturating_sub(piece)] {
+            assert_eq!(verdict(end), Ok(None), "its beginning is neither whole nor refused");
+        }
+        if head.length == Length::Chunked {
+            // A line that has no end yet is looked at again with each piece.
+            assert_eq!(
+                data(body, usize::MAX),
+                data(body, piece.max(body.len() / 64)),
+                "cuts change nothing"
+            );
+        }
+    }
     for line in bytes.split(|&byte| byte == b'\n').take(MOST_LINES) {
         if let Ok(line) = std::str::from_utf8(line) {
             header(line.trim());
@@ -23,18 +43,14 @@ pub(crate) fn watch(input: &[u8]) {
     }
 }
 
-fn verdict<'a>(
-    pieces: impl Iterator<Item = &'a [u8]>,
-    limits: &Limits,
-) -> Result<(Stage, u64), Refusal> {
-    let mut framing = Framing::default();
-    for piece in pieces {
-        framing.observe(piece, limits).map_err(|refused| {
-            assert!(refused.at <= piece.len());
-            refused.why
-        })?;
+/// The data of chunks that come in pieces of this size, and what comes next.
+fn data(body: &[u8], piece: usize) -> Result<(Vec<u8>, Chunks), MalformedChunk> {
+    let (mut chunks, mut waiting, mut data) = (Chunks::default(), Vec::new(), Vec::new());
+    for piece in body.chunks(piece) {
+        waiting.extend_from_slice(piece);
+        waiting.drain(..chunks.decode(&waiting, &mut data)?);
     }
-    Ok((framing.stage(), framing.body_bytes()))
+    Ok((data, chunks))
 }
 
 fn header(line: &str) {

@@ -20,8 +20,9 @@ use stator_coordinator::operators::{Order, operate};
 use stator_model::PartitionId;
 
 use super::Health;
-use crate::audit;
 use crate::node::Node;
+use crate::slow::Slow;
+use crate::{audit, clock};
 
 mod archive;
 mod regions;
@@ -37,10 +38,16 @@ const JSON: &str = "application/json";
 /// The node, once there is one. The link does not keep it alive.
 pub(super) type NodeLink = Arc<OnceLock<Weak<Node>>>;
 
-pub(super) fn router(link: NodeLink, health: &Arc<Health>, resets: bool) -> Router {
+pub(super) fn router(
+    link: NodeLink,
+    health: &Arc<Health>,
+    slow: Arc<Slow>,
+    resets: bool,
+) -> Router {
     let health = Arc::clone(health);
     Router::new()
         .route("/v1/membership", get(async move || answer(Ok(health.membership()))))
+        .route("/v1/slow", get(async move || answer(Ok(slow.report(clock::running())))))
         .route("/v1/status", get(status))
         .route("/v1/nodes", get(nodes))
         .route("/v1/partitions", get(partitions))

@@ -53,6 +53,8 @@ pub enum AdminCommand {
     Tables,
     /// List the partitions of tables, and where their replicas are
     Partitions,
+    /// List the slowest requests that this node has answered in ten minutes, and where their time went
+    Slow,
     /// Move everything off a node, and wait until nothing is left on it
     Drain {
         /// The node

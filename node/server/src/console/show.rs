@@ -1,12 +1,15 @@
 //! Formats answers for people.
 
 use stator_admin::api::{
-    Id, Node, NodeState, Owner, Partition, ReplicaChange, Status, Table, Usage,
+    Id, Node, NodeState, Owner, Partition, ReplicaChange, SlowRequest, SlowStep, Status, Table,
+    Usage,
 };
 use stator_model::{NodeId, UnixMillis};
 
 /// How many digits of a range's ends are printed: enough to distinguish the partitions of a table.
 const SHOWN_DIGITS: usize = 16;
+/// A step of a slow request is printed if it took at least one part in so many of its time.
+const SHOWN_PART: u64 = 10;
 
 pub(super) fn status(status: &Status, nodes: &[Node], now: UnixMillis) -> String {
     let counts = &status.partitions;
@@ -97,6 +100,27 @@ pub(super) fn partitions(partitions: &[Partition], nodes: &[Node]) -> String {
             usage(|it| it.bytes >> 20),
             usage(|it| it.read_units),
             usage(|it| it.write_units),
+        ]
+    }));
+    table(rows)
+}
+
+pub(super) fn slow(requests: &[SlowRequest], now: UnixMillis) -> String {
+    if requests.is_empty() {
+        return "No request of the last ten minutes took a millisecond.".to_owned();
+    }
+    let millis = |micros: u64| format!("{:.1}", micros as f64 / 1e3);
+    let step = |it: &SlowStep| format!("{} {} {}", it.thread, it.step, millis(it.micros));
+    let head = ["MS", "OPERATION", "STATUS", "AGO", "STEPS"];
+    let mut rows = vec![head.map(str::to_owned).to_vec()];
+    rows.extend(requests.iter().map(|it| {
+        let steps = it.steps.iter().filter(|step| step.micros * SHOWN_PART >= it.micros);
+        vec![
+            millis(it.micros),
+            it.operation.clone(),
+            it.status.to_string(),
+            passed(it.at, now),
+            or_dash(&steps.map(step).collect::<Vec<_>>().join(", ")),
         ]
     }));
     table(rows)

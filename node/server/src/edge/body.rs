@@ -4,24 +4,39 @@
 //! held is taken from the budget as it comes: a length that is only declared takes nothing.
 
 use std::io::{self, Read};
+use std::ops::Deref;
 
 use bytes::Bytes;
 use flate2::bufread::{MultiGzDecoder, ZlibDecoder};
-use http_body_util::BodyExt;
-use hyper::body::{Body, Incoming};
-use hyper::header::{CONTENT_ENCODING, HeaderMap};
+use stator_model::pause;
 
 use super::budget::Hold;
+use super::chunks::{Chunks, LINE_BYTES};
+use super::head::{Field, Head, Length};
 use super::limits::Limits;
+use super::socket::{Socket, Transfer};
 
-/// How much is inflated at a time, hence by how much the limit may be missed.
-const INFLATE_BYTES: usize = 64 * 1024;
+/// How much is read or inflated at a time, hence by how much the limit may be missed.
+const PIECE_BYTES: usize = 64 * 1024;
+/// Chunks may take so many times the limit on the wire. Those of one byte take six.
+const CHUNKED_TIMES: u64 = 8;
 
-/// A body, and its share of the budget for as long as anything made of it may live.
+/// A body that is not read yet.
+pub(super) struct Incoming<'a, 's> {
+    socket: &'s mut Socket,
+    length: Length,
+    /// Its bytes that came with its head.
+    early: &'a [u8],
+    expects_continue: bool,
+    is_read: bool,
+}
+
+/// The bytes of a body.
 #[derive(Debug)]
-pub(super) struct RequestBody {
-    pub(super) bytes: Bytes,
-    pub(super) hold: Hold,
+pub(super) enum Body<'a> {
+    /// It came with its head, and lies behind that.
+    Small(&'a [u8]),
+    Shared(Bytes),
 }
 
 /// Why there is no body.
@@ -39,104 +54,191 @@ pub(super) enum BodyError {
     Incomplete,
 }
 
-/// Reads a request's body to its end, as it comes, and takes what it needs into `hold`.
-///
-/// # Errors
-/// See [`BodyError`]. Where something is left unread, hyper closes the connection behind the reply.
-pub(super) async fn read(
-    body: Incoming,
-    limits: &Limits,
-    mut hold: Hold,
-) -> Result<RequestBody, BodyError> {
-    let mut pieces = Pieces::new(body, limits)?;
-    let (mut first, mut rest) = (Bytes::new(), Vec::new());
-    while let Some(data) = pieces.next().await? {
-        if !hold.grow(data.len()) {
-            return Err(BodyError::Busy);
-        }
-        if first.is_empty() {
-            // A small body is one piece, and then is never copied.
-            first = data;
-        } else {
-            if rest.is_empty() {
-                // Memory that is not written to is not taken.
-                rest.reserve(pieces.declared.max(pieces.read));
-                rest.extend_from_slice(&first);
-            }
-            rest.extend_from_slice(&data);
+impl Body<'_> {
+    /// The same bytes, for another thread.
+    pub(super) fn share(&self) -> Bytes {
+        match self {
+            Self::Small(bytes) => Bytes::copy_from_slice(bytes),
+            Self::Shared(bytes) => bytes.clone(),
         }
     }
-    let bytes = if rest.is_empty() { first } else { Bytes::from(rest) };
-    Ok(RequestBody { bytes, hold })
 }
 
-/// Reads a request's body to its end and keeps nothing of it.
-///
-/// # Errors
-/// Those of [`read`].
-pub(super) async fn skip(body: Incoming, limits: &Limits) -> Result<(), BodyError> {
-    let mut pieces = Pieces::new(body, limits)?;
-    while pieces.next().await?.is_some() {}
-    Ok(())
+impl Deref for Body<'_> {
+    type Target = [u8];
+
+    fn deref(&self) -> &[u8] {
+        match self {
+            Self::Small(bytes) => bytes,
+            Self::Shared(bytes) => bytes,
+        }
+    }
 }
 
-impl RequestBody {
-    /// Undoes its content encoding.
+impl<'a, 's> Incoming<'a, 's> {
+    /// The body of this head, behind which these bytes came.
+    pub(super) fn new(head: &Head<'_>, came: &'a [u8], socket: &'s mut Socket) -> Self {
+        let whole = match head.length {
+            Length::Bytes(count) => usize::try_from(count).ok().and_then(|count| came.get(..count)),
+            Length::Chunked => None,
+        };
+        let (early, is_read) = (whole.unwrap_or(came), whole.is_some());
+        let expects_continue = !is_read && head.expects_continue();
+        Self { socket, length: head.length, early, expects_continue, is_read }
+    }
+
+    /// How many of the bytes that came with its head are its own.
+    pub(super) const fn early_bytes(&self) -> usize {
+        self.early.len()
+    }
+
+    /// Whether all of it has left the socket.
+    pub(super) const fn is_read(&self) -> bool {
+        self.is_read
+    }
+
+    /// Reads it to its end, as it comes, and takes what it needs into `hold`.
     ///
     /// # Errors
     /// See [`BodyError`].
-    pub(super) fn decode(self, encoding: Encoding, limits: &Limits) -> Result<Self, BodyError> {
-        let Self { bytes, mut hold } = self;
-        let bytes = match encoding {
-            Encoding::Gzip => inflate(MultiGzDecoder::new(&*bytes), limits, &mut hold)?,
-            Encoding::Deflate => inflate(ZlibDecoder::new(&*bytes), limits, &mut hold)?,
+    pub(super) async fn read(
+        &mut self,
+        limits: &Limits,
+        hold: &mut Hold,
+    ) -> Result<Body<'a>, BodyError> {
+        let declared = self.declared(limits)?;
+        if self.is_read {
+            return hold.grow(declared).then_some(Body::Small(self.early)).ok_or(BodyError::Busy);
+        }
+        let mut all = Vec::new();
+        let keep = |piece: &[u8]| {
+            let has_room = hold.grow(piece.len());
+            if has_room {
+                // Memory that is not written to is not taken.
+                all.reserve(declared.saturating_sub(all.len()));
+                all.extend_from_slice(piece);
+            }
+            has_room
         };
-        Ok(Self { bytes, hold })
+        Box::pin(self.read_pieces(limits, keep)).await?;
+        Ok(Body::Shared(all.into()))
+    }
+
+    /// Reads it to its end and keeps nothing of it.
+    ///
+    /// # Errors
+    /// Those of [`Self::read`].
+    pub(super) async fn skip(&mut self, limits: &Limits) -> Result<(), BodyError> {
+        if self.is_read { Ok(()) } else { Box::pin(self.read_pieces(limits, |_| true)).await }
+    }
+
+    /// The length that it is to have; 0 if its client does not say.
+    fn declared(&self, limits: &Limits) -> Result<usize, BodyError> {
+        let Length::Bytes(count) = self.length else { return Ok(0) };
+        let count = usize::try_from(count).ok();
+        count.filter(|count| *count <= limits.body_bytes).ok_or(BodyError::TooLarge)
+    }
+
+    /// Gives each piece to `keep`, which says whether there is room for it.
+    async fn read_pieces(
+        &mut self,
+        limits: &Limits,
+        mut keep: impl FnMut(&[u8]) -> bool,
+    ) -> Result<(), BodyError> {
+        let declared = self.declared(limits)?;
+        if self.expects_continue {
+            self.socket.write(b"HTTP/1.1 100 Continue\r\n\r\n", &[]).await.map_err(failure)?;
+        }
+        let keep = |piece: &[u8]| keep(piece).then_some(()).ok_or(BodyError::Busy);
+        let transfer = Transfer::begin(limits.body_time, limits.body_rate);
+        match self.length {
+            Length::Bytes(_) => self.read_plain(declared, transfer, keep).await?,
+            Length::Chunked => self.read_chunks(limits.body_bytes, transfer, keep).await?,
+        }
+        self.is_read = true;
+        Ok(())
+    }
+
+    /// Reads no byte of the next request.
+    async fn read_plain(
+        &mut self,
+        declared: usize,
+        mut transfer: Transfer,
+        mut keep: impl FnMut(&[u8]) -> Result<(), BodyError>,
+    ) -> Result<(), BodyError> {
+        keep(self.early)?;
+        let mut left = declared - self.early.len();
+        let mut room = Vec::new();
+        while left > 0 {
+            // As much as it has sent: a client that only declares a length gets little.
+            room.resize(left.min((declared - left).clamp(PIECE_BYTES / 8, PIECE_BYTES)), 0);
+            let piece = self.read_piece(&mut room, &mut transfer).await?;
+            left -= piece.len();
+            keep(piece)?;
+        }
+        Ok(())
+    }
+
+    async fn read_chunks(
+        &mut self,
+        limit: usize,
+        mut transfer: Transfer,
+        mut keep: impl FnMut(&[u8]) -> Result<(), BodyError>,
+    ) -> Result<(), BodyError> {
+        let (mut chunks, mut waiting) = (Chunks::default(), self.early.to_vec());
+        let (mut room, mut data, mut length) = (vec![0; LINE_BYTES], Vec::new(), 0);
+        loop {
+            data.clear();
+            waiting.drain(..chunks.decode(&waiting, &mut data).map_err(|_| BodyError::Incomplete)?);
+            length += data.len();
+            if length > limit || transfer.bytes > CHUNKED_TIMES * limit as u64 {
+                return Err(BodyError::TooLarge);
+            }
+            keep(&data)?;
+            if chunks == Chunks::End {
+                return Ok(());
+            }
+            waiting.extend_from_slice(self.read_piece(&mut room, &mut transfer).await?);
+        }
+    }
+
+    async fn read_piece<'r>(
+        &mut self,
+        room: &'r mut [u8],
+        transfer: &mut Transfer,
+    ) -> Result<&'r [u8], BodyError> {
+        if transfer.bytes > PIECE_BYTES as u64 {
+            // Small requests go first: those that wait for this core, and those on sockets that no other thread watches.
+            std::thread::yield_now();
+            tokio::task::yield_now().await;
+        }
+        let count = self.socket.read(room, transfer.deadline()).await.map_err(failure)?;
+        transfer.bytes += count as u64;
+        room.get(..count).filter(|piece| !piece.is_empty()).ok_or(BodyError::Incomplete)
     }
 }
 
-/// A body on its way.
-struct Pieces {
-    body: Incoming,
-    /// The length that it is to have, if its client said one.
-    declared: usize,
-    read: usize,
-    limit: usize,
-}
-
-impl Pieces {
-    fn new(body: Incoming, limits: &Limits) -> Result<Self, BodyError> {
-        let declared = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
-        let limit = limits.body_bytes;
-        if declared > limit {
-            return Err(BodyError::TooLarge);
-        }
-        Ok(Self { body, declared, read: 0, limit })
-    }
-
-    async fn next(&mut self) -> Result<Option<Bytes>, BodyError> {
-        while let Some(frame) = self.body.frame().await {
-            // Trailers mean nothing here.
-            let Ok(data) = frame.map_err(|error| failure(&error))?.into_data() else { continue };
-            self.read += data.len();
-            let fits = self.read <= self.limit;
-            return if fits { Ok(Some(data)) } else { Err(BodyError::TooLarge) };
-        }
-        Ok(None)
+fn failure(error: io::Error) -> BodyError {
+    if error.kind() == io::ErrorKind::TimedOut {
+        BodyError::TimedOut
+    } else {
+        BodyError::Incomplete
     }
 }
 
-fn failure(error: &hyper::Error) -> BodyError {
-    let mut cause = std::error::Error::source(error);
-    while let Some(source) = cause {
-        if let Some(io) = source.downcast_ref::<io::Error>()
-            && io.kind() == io::ErrorKind::TimedOut
-        {
-            return BodyError::TimedOut;
-        }
-        cause = source.source();
+/// Undoes a content encoding.
+///
+/// # Errors
+/// See [`BodyError`].
+pub(super) fn decode(
+    (bytes, encoding): (&[u8], Encoding),
+    limits: &Limits,
+    hold: &mut Hold,
+) -> Result<Bytes, BodyError> {
+    match encoding {
+        Encoding::Gzip => inflate(MultiGzDecoder::new(bytes), limits, hold),
+        Encoding::Deflate => inflate(ZlibDecoder::new(bytes), limits, hold),
     }
-    BodyError::Incomplete
 }
 
 /// How a body is packed.
@@ -150,10 +252,9 @@ pub(super) enum Encoding {
 ///
 /// # Errors
 /// If it is unknown here.
-pub(super) fn encoding(headers: &HeaderMap) -> Result<Option<Encoding>, BodyError> {
-    let mut values = headers.get_all(CONTENT_ENCODING).iter();
+pub(super) fn encoding(head: &Head<'_>) -> Result<Option<Encoding>, BodyError> {
+    let mut values = head.all(Field::ContentEncoding);
     let Some(value) = values.next() else { return Ok(None) };
-    let value = value.as_bytes().trim_ascii();
     let named = |name: &str| value.eq_ignore_ascii_case(name.as_bytes());
     match values.next() {
         Some(_) => Err(BodyError::Undecodable),
@@ -168,10 +269,11 @@ fn inflate(decoder: impl Read, limits: &Limits, hold: &mut Hold) -> Result<Bytes
     let mut decoder = decoder.take(limits.body_bytes as u64 + 1);
     let mut bytes = Vec::new();
     loop {
-        if !hold.grow(INFLATE_BYTES) {
+        pause::point();
+        if !hold.grow(PIECE_BYTES) {
             return Err(BodyError::Busy);
         }
-        let mut part = decoder.by_ref().take(INFLATE_BYTES as u64);
+        let mut part = decoder.by_ref().take(PIECE_BYTES as u64);
         match part.read_to_end(&mut bytes) {
             Ok(0) => return Ok(Bytes::from(bytes)),
             Ok(_) if bytes.len() > limits.body_bytes => return Err(BodyError::TooLarge),

@@ -60,6 +60,12 @@ impl Budget {
 }
 
 impl Held {
+    /// A request of this client holds another number of bytes.
+    fn change(&mut self, client: &Client, from: usize, to: usize) {
+        self.remove(client, from);
+        self.add(client, to);
+    }
+
     fn add(&mut self, client: &Client, bytes: usize) {
         if bytes <= SMALL_BYTES {
             self.small += bytes;
@@ -99,11 +105,15 @@ impl Hold {
     /// Takes `bytes` more, or nothing if there is no room for them.
     #[must_use]
     pub(super) fn grow(&mut self, bytes: usize) -> bool {
-        let before = self.bytes;
-        self.set(before + bytes);
-        let fits = self.budget.held().allows(&self.client, self.bytes, self.budget.limit);
-        if !fits {
-            self.set(before);
+        if bytes == 0 {
+            return true;
+        }
+        let (mut held, after) = (self.budget.held(), self.bytes + bytes);
+        held.change(&self.client, self.bytes, after);
+        let fits = held.allows(&self.client, after, self.budget.limit);
+        match fits {
+            true => self.bytes = after,
+            false => held.change(&self.client, after, self.bytes),
         }
         fits
     }
@@ -121,9 +131,7 @@ impl Hold {
 
     fn set(&mut self, bytes: usize) {
         if bytes != self.bytes {
-            let mut held = self.budget.held();
-            held.remove(&self.client, self.bytes);
-            held.add(&self.client, bytes);
+            self.budget.held().change(&self.client, self.bytes, bytes);
             self.bytes = bytes;
         }
     }

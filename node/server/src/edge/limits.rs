@@ -13,7 +13,7 @@ pub struct Limits {
     pub request_line_bytes: usize,
     /// Bytes of all header lines together (the service's own limit is 16 KB).
     pub header_bytes: usize,
-    /// Header lines. Under hyper's own bound of 100, so that ours answers.
+    /// Header lines; 100 at most.
     pub header_lines: u32,
     /// From the first byte of a head to its last.
     pub head_time: Duration,

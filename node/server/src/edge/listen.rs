@@ -1,29 +1,23 @@
 //! Accepts connections and runs each as one task until it ends.
 
-use std::convert::Infallible;
 use std::future::{Future, poll_fn};
 use std::io;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::task::Poll;
 use std::time::Duration;
 
-use hyper::server::conn::http1;
-use hyper::service::service_fn;
-use hyper_util::rt::TokioIo;
-use hyper_util::server::graceful::{GracefulConnection, GracefulShutdown};
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
-use super::guard::Guard;
+use super::connection::Peer;
+use super::socket::Stream;
 use super::{Certificate, Edge, Service};
 use crate::lines::Lines;
 
-/// hyper's buffers: room for the largest head that the guard lets pass, and pieces of bodies.
-const BUFFER_BYTES: usize = 64 * 1024;
 /// How long to wait when the process or host is out of something that accepting needs.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
@@ -38,13 +32,6 @@ pub struct Port(Vec<(TcpSocket, Option<Arc<Certificate>>)>);
 /// Ports that are open, each with its certificate if it has TLS.
 #[derive(Debug)]
 pub struct Listener(Vec<(TcpListener, Option<Arc<Certificate>>)>);
-
-/// The other end of a connection.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Peer {
-    pub(super) address: IpAddr,
-    pub(super) is_secure: bool,
-}
 
 impl Port {
     /// Takes an address, so that no other process can.
@@ -152,7 +139,6 @@ impl<S: Service> Edge<S> {
         mut listener: Listener,
         stop: impl Future<Output = ()>,
     ) -> usize {
-        let graceful = GracefulShutdown::new();
         let mut connections = JoinSet::new();
         let mut stop = pin!(async {
             stop.await;
@@ -178,19 +164,18 @@ impl<S: Service> Edge<S> {
                 () = &mut stop => break,
                 Some(_ended) = connections.join_next() => self.count(&connections),
                 accepted = listener.accept() => match accepted {
-                    Ok(accepted) => self.admit(accepted, &graceful, &mut connections),
+                    Ok(accepted) => self.admit(accepted, &mut connections),
                     Err(error) => accept_failed(&error, &failures).await,
                 },
             }
         }
         drop(listener);
-        self.drain(graceful, connections).await
+        self.drain(connections).await
     }
 
     fn admit(
         self: &Arc<Self>,
         (stream, address, tls): (TcpStream, IpAddr, Option<TlsAcceptor>),
-        graceful: &GracefulShutdown,
         connections: &mut JoinSet<()>,
     ) {
         if connections.len() >= self.limits.connections {
@@ -200,63 +185,28 @@ impl<S: Service> Edge<S> {
         // Replies are whole writes; waiting for more to send would only delay them. A socket that
         // refuses is one that its client has closed.
         let _ = stream.set_nodelay(true);
-        let (edge, watcher) = (Arc::clone(self), graceful.watcher());
-        let peer = Peer { address, is_secure: tls.is_some() };
-        let failed =
-            |error: &dyn std::fmt::Display| tracing::debug!(%error, "client connection failed");
-        // Two tasks, for one that could be either would be as large as both.
-        match tls {
-            None => connections.spawn(async move {
-                watcher
-                    .watch(edge.connection(stream, peer))
-                    .await
-                    .unwrap_or_else(|error| failed(&error));
-            }),
-            Some(tls) => connections.spawn(async move {
-                let secured = tokio::time::timeout(edge.limits.head_time, tls.accept(stream)).await;
-                match secured.unwrap_or_else(|late| Err(late.into())) {
-                    Ok(stream) => watcher
-                        .watch(edge.connection(stream, peer))
-                        .await
-                        .unwrap_or_else(|error| failed(&error)),
-                    Err(error) => failed(&error),
-                }
-            }),
-        };
-        self.count(connections);
-    }
-
-    /// HTTP on a socket, until it ends.
-    fn connection<Io>(
-        self: &Arc<Self>,
-        io: Io,
-        peer: Peer,
-    ) -> impl GracefulConnection<Output = hyper::Result<()>, Error = hyper::Error> + Send + use<Io, S>
-    where
-        Io: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    {
-        let guard = Guard::new(io, Arc::clone(&self.limits), Arc::clone(&self.metrics));
-        // Behind one pointer: with the peer among its captures, the whole future of each request is copied.
-        let shared = Arc::new((Arc::clone(self), peer));
-        let service = service_fn(move |request| {
-            let shared = Arc::clone(&shared);
-            async move {
-                let (edge, peer) = &*shared;
-                Ok::<_, Infallible>(edge.answer(request, *peer).await)
-            }
+        let (edge, peer) = (Arc::clone(self), Peer::new(address, tls.is_some()));
+        connections.spawn(async move {
+            let stream: Box<dyn Stream> = match tls {
+                None => Box::new(stream),
+                Some(tls) => match Box::pin(secure(stream, &tls, edge.limits.head_time)).await {
+                    Ok(stream) => stream,
+                    Err(error) => return tracing::debug!(%error, "client connection failed"),
+                },
+            };
+            edge.converse(stream, peer).await;
         });
-        builder().serve_connection(TokioIo::new(guard), service)
+        self.count(connections);
     }
 
     fn count(&self, connections: &JoinSet<()>) {
         self.metrics.connections.set(i64::try_from(connections.len()).unwrap_or(i64::MAX));
     }
 
-    async fn drain(&self, graceful: GracefulShutdown, mut connections: JoinSet<()>) -> usize {
-        let drained = async {
-            graceful.shutdown().await;
-            while connections.join_next().await.is_some() {}
-        };
+    async fn drain(&self, mut connections: JoinSet<()>) -> usize {
+        self.is_stopping.store(true, Ordering::SeqCst);
+        self.stop.notify_waiters();
+        let drained = async { while connections.join_next().await.is_some() {} };
         let in_time = tokio::time::timeout(self.limits.stop_time, drained).await;
         let left = connections.len();
         if in_time.is_err() {
@@ -268,11 +218,12 @@ impl<S: Service> Edge<S> {
     }
 }
 
-fn builder() -> http1::Builder {
-    let mut builder = http1::Builder::new();
-    // No timer: the guard has the deadlines. Half-closed: see the module of the edge.
-    builder.half_close(true).max_buf_size(BUFFER_BYTES);
-    builder
+async fn secure(
+    stream: TcpStream,
+    tls: &TlsAcceptor,
+    limit: Duration,
+) -> io::Result<Box<dyn Stream>> {
+    Ok(Box::new(tokio::time::timeout(limit, tls.accept(stream)).await??))
 }
 
 pub(crate) async fn accept_failed(error: &io::Error, lines: &Arc<Lines>) {
@@ -290,6 +241,3 @@ pub(crate) async fn accept_failed(error: &io::Error, lines: &Arc<Lines>) {
         tokio::time::sleep(ACCEPT_PAUSE).await;
     }
 }
-
-#[cfg(test)]
-mod tests;

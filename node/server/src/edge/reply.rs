@@ -5,48 +5,43 @@
 //! behind its check (`calculateCrc32FromCompressedData`), and both send the request again if the
 //! checksum differs.
 
-use std::convert::Infallible;
-use std::io::Write;
-use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::io::{self, Write};
+use std::time::{Duration, UNIX_EPOCH};
 
-use bytes::{Buf, Bytes};
+use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::{GzEncoder, ZlibEncoder};
-use futures_util::stream::{BoxStream, StreamExt as _};
-use http_body_util::Full;
-use hyper::body::{Body, Frame, SizeHint};
-use hyper::header::{
-    ACCEPT_ENCODING, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS,
-    ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE,
-    ACCESS_CONTROL_REQUEST_HEADERS, ACCESS_CONTROL_REQUEST_METHOD, CONNECTION, CONTENT_ENCODING,
-    CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue, ORIGIN, SERVER, TRANSFER_ENCODING,
-};
-use hyper::{Response, StatusCode};
+use futures_util::stream::BoxStream;
+use hyper::StatusCode;
+use stator_model::{UnixMillis, pause};
 use stator_protocol::reply::crc32;
 use stator_protocol::{ApiError, ContentType};
 
 use super::budget::Hold;
+use super::head::{Field, Head};
 
 /// Bodies beyond this many bytes are compressed for clients that accept it.
 const COMPRESSED_BYTES: usize = 4096;
+/// How much is compressed at a time.
+const PIECE_BYTES: usize = 64 * 1024;
 /// What one reply takes beside its body; smaller bodies are not worth counting in the budget.
 const UNCOUNTED_BYTES: usize = 16 * 1024;
 /// How long a browser may remember a preflight, in seconds.
-const PREFLIGHT_AGE: HeaderValue = HeaderValue::from_static("172800");
-
+const PREFLIGHT_AGE: &str = "172800";
 /// What a page of another origin may read of an answer.
-const EXPOSED: HeaderValue =
-    HeaderValue::from_static("x-amzn-RequestId,x-amzn-ErrorType,x-amzn-ErrorMessage,Date");
+const EXPOSED: &str = "x-amzn-RequestId,x-amzn-ErrorType,x-amzn-ErrorMessage,Date";
 
-pub(crate) const REQUEST_ID: HeaderName = HeaderName::from_static("x-amzn-requestid");
-pub(crate) const CHECKSUM: HeaderName = HeaderName::from_static("x-amz-crc32");
+pub(crate) const REQUEST_ID: &str = "x-amzn-requestid";
+pub(crate) const CHECKSUM: &str = "x-amz-crc32";
 
-/// What a request is answered, before it is dressed for the wire.
+/// A body that has no end as a rule: invalidations for a sidecar.
+pub(super) type Frames = BoxStream<'static, Bytes>;
+
+/// What a request is answered.
 #[derive(Debug)]
 pub(super) struct Reply {
     pub(super) status: StatusCode,
-    pub(super) body: Bytes,
+    pub(super) body: Vec<u8>,
     pub(super) content_type: Option<&'static str>,
     /// Whether the connection ends behind it.
     pub(super) close: bool,
@@ -55,7 +50,7 @@ pub(super) struct Reply {
 impl Reply {
     /// A reply with nothing in it.
     pub(super) const fn empty(status: StatusCode) -> Self {
-        Self { status, body: Bytes::new(), content_type: None, close: false }
+        Self { status, body: Vec::new(), content_type: None, close: false }
     }
 
     /// What an error looks like to the client.
@@ -63,7 +58,7 @@ impl Reply {
         Self {
             status: StatusCode::from_u16(error.status())
                 .unwrap_or(StatusCode::INTERNAL_SERVER_ERROR),
-            body: Bytes::from(error.to_body()),
+            body: error.to_body(),
             content_type: Some(content_type.name()),
             close: false,
         }
@@ -75,161 +70,151 @@ impl Reply {
         self
     }
 
-    /// The response that goes out. `hold` is what the request took of the budget; it goes on to the
-    /// body, so that a client that does not read its reply keeps large ones from being made, not memory from being
-    /// bounded.
-    pub(super) fn dress(
-        self,
-        request: &HeaderMap,
-        request_id: String,
-        mut hold: Hold,
-    ) -> Response<ReplyBody> {
-        let mut headers = HeaderMap::with_capacity(8);
-        let body = match accepted(request).filter(|_| self.body.len() > COMPRESSED_BYTES) {
-            Some(encoding) => {
-                headers.insert(CONTENT_ENCODING, HeaderValue::from_static(encoding.name()));
-                encoding.compress(&self.body)
-            }
-            None => self.body,
-        };
-        headers.insert(SERVER, HeaderValue::from_static("Stator"));
-        if let Ok(request_id) = HeaderValue::try_from(request_id) {
-            headers.insert(REQUEST_ID, request_id);
-        }
-        headers.insert(CHECKSUM, HeaderValue::from(crc32(&body)));
-        if let Some(content_type) = self.content_type {
-            headers.insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
-        }
-        if request.contains_key(ORIGIN) {
-            headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
-            headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, EXPOSED);
-        }
-        // Behind a chunked body the edge no longer knows where requests begin: see `framing`.
-        if self.close || request.contains_key(TRANSFER_ENCODING) {
-            headers.insert(CONNECTION, HeaderValue::from_static("close"));
-        }
+    /// How it is to be compressed for this request, if at all.
+    pub(super) fn encoding(&self, request: &Head<'_>) -> Option<Encoding> {
+        if self.body.len() > COMPRESSED_BYTES { accepted(request) } else { None }
+    }
+}
+
+/// A reply that is ready for the wire.
+pub(super) struct Response {
+    pub(super) reply: Reply,
+    /// What is sent in the place of its body.
+    pub(super) frames: Option<Frames>,
+    /// Headers that few replies have, as they are sent.
+    rare: Vec<u8>,
+    request_id: String,
+    _hold: Hold,
+}
+
+impl Response {
+    /// `hold` is what the request took of the budget. It goes on to the body: a client that does not read its reply keeps
+    /// large ones from being made, and memory stays bounded.
+    pub(super) fn new(reply: Reply, request_id: String, mut hold: Hold) -> Self {
         hold.release();
-        if body.len() > UNCOUNTED_BYTES {
-            hold.grow_beyond(body.len());
+        if reply.body.len() > UNCOUNTED_BYTES {
+            hold.grow_beyond(reply.body.len());
         }
-        let body = Full::new(ReplyBytes { bytes: body, _hold: Some(hold) });
-        let mut response = Response::new(ReplyBody::Whole(body));
-        *response.status_mut() = self.status;
-        *response.headers_mut() = headers;
-        response
+        Self { reply, frames: None, rare: Vec::new(), request_id, _hold: hold }
     }
-}
 
-/// Adds what a CORS preflight asks for (Fetch standard, §3.2): every header and method it names.
-pub(super) fn allow_preflight<B>(response: &mut Response<B>, request: &HeaderMap) {
-    let headers = response.headers_mut();
-    for (asked, allowed) in [
-        (ACCESS_CONTROL_REQUEST_HEADERS, ACCESS_CONTROL_ALLOW_HEADERS),
-        (ACCESS_CONTROL_REQUEST_METHOD, ACCESS_CONTROL_ALLOW_METHODS),
-    ] {
-        if let Some(value) = request.get(asked) {
-            headers.insert(allowed, value.clone());
+    /// Adds a header. IMPORTANT: its value has no end of a line in it.
+    pub(super) fn add(&mut self, name: &str, value: impl AsRef<[u8]>) {
+        put_header(name, value, &mut self.rare);
+    }
+
+    /// Adds what a CORS preflight asks for (Fetch standard, §3.2): every header and method it names.
+    pub(super) fn allow_preflight(&mut self, request: &Head<'_>) {
+        for (asked, allowed) in [
+            (Field::PreflightHeaders, "access-control-allow-headers"),
+            (Field::PreflightMethod, "access-control-allow-methods"),
+        ] {
+            if let Some(value) = request.first(asked) {
+                self.add(allowed, value);
+            }
         }
+        self.add("access-control-max-age", PREFLIGHT_AGE);
     }
-    headers.insert(ACCESS_CONTROL_MAX_AGE, PREFLIGHT_AGE);
-}
 
-/// The body of a reply.
-pub(super) enum ReplyBody {
-    Whole(Full<ReplyBytes>),
-    /// Invalidations for a sidecar.
-    Frames(BoxStream<'static, Bytes>),
-}
-
-impl Body for ReplyBody {
-    type Data = ReplyBytes;
-    type Error = Infallible;
-
-    fn poll_frame(
-        self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<ReplyBytes>, Infallible>>> {
-        let frame = |bytes| Ok(Frame::data(ReplyBytes { bytes, _hold: None }));
-        match self.get_mut() {
-            Self::Whole(whole) => Pin::new(whole).poll_frame(cx),
-            Self::Frames(frames) => frames.poll_next_unpin(cx).map(|next| next.map(frame)),
+    /// Appends its head, as the answer to this request.
+    pub(super) fn put_head(&self, request: &Head<'_>, date: &str, out: &mut Vec<u8>) {
+        let Reply { status, body, content_type, close } = &self.reply;
+        let version = if request.is_http_10 { "HTTP/1.0 " } else { "HTTP/1.1 " };
+        let reason = status.canonical_reason().unwrap_or_default();
+        for part in [version, status.as_str(), " ", reason, "\r\nserver: Stator\r\n"] {
+            out.extend_from_slice(part.as_bytes());
         }
-    }
-
-    fn is_end_stream(&self) -> bool {
-        matches!(self, Self::Whole(whole) if whole.is_end_stream())
-    }
-
-    fn size_hint(&self) -> SizeHint {
-        match self {
-            Self::Whole(whole) => whole.size_hint(),
-            Self::Frames(_) => SizeHint::default(),
+        put_header(REQUEST_ID, &self.request_id, out);
+        if self.frames.is_some() {
+            put_header("transfer-encoding", "chunked", out);
+        } else {
+            put_header(CHECKSUM, itoa::Buffer::new().format(crc32(body)), out);
+            put_header("content-length", itoa::Buffer::new().format(body.len()), out);
         }
+        if let Some(content_type) = content_type {
+            put_header("content-type", content_type, out);
+        }
+        if request.has(Field::Origin) {
+            put_header("access-control-allow-origin", "*", out);
+            put_header("access-control-expose-headers", EXPOSED, out);
+        }
+        if *close || request.is_http_10 {
+            put_header("connection", if *close { "close" } else { "keep-alive" }, out);
+        }
+        put_header("date", date, out);
+        out.extend_from_slice(&self.rare);
+        out.extend_from_slice(b"\r\n");
     }
 }
 
-/// The bytes of a reply with their share of the budget.
-#[derive(Debug)]
-pub(super) struct ReplyBytes {
-    bytes: Bytes,
-    _hold: Option<Hold>,
+#[inline]
+fn put_header(name: &str, value: impl AsRef<[u8]>, out: &mut Vec<u8>) {
+    out.extend_from_slice(name.as_bytes());
+    out.extend_from_slice(b": ");
+    out.extend_from_slice(value.as_ref());
+    out.extend_from_slice(b"\r\n");
 }
 
-impl Buf for ReplyBytes {
-    fn remaining(&self) -> usize {
-        self.bytes.remaining()
-    }
+/// The value of the header `Date`, which is the same for a second.
+#[derive(Debug, Default)]
+pub(super) struct Date {
+    second: Option<u64>,
+    text: String,
+}
 
-    fn chunk(&self) -> &[u8] {
-        self.bytes.chunk()
-    }
-
-    fn advance(&mut self, count: usize) {
-        self.bytes.advance(count);
+impl Date {
+    pub(super) fn at(&mut self, UnixMillis(millis): UnixMillis) -> &str {
+        let second = millis / 1000;
+        if self.second.replace(second) != Some(second) {
+            self.text = httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_secs(second));
+        }
+        &self.text
     }
 }
 
+/// How a reply is compressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Encoding {
+pub(super) enum Encoding {
     Gzip,
     Deflate,
 }
 
 impl Encoding {
-    const fn name(self) -> &'static str {
+    pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Gzip => "gzip",
             Self::Deflate => "deflate",
         }
     }
 
-    fn compress(self, body: &[u8]) -> Bytes {
+    pub(super) fn compress(self, body: &[u8]) -> Vec<u8> {
         let out = Vec::with_capacity(body.len() / 4);
         let compressed = match self {
             Self::Gzip => {
-                let mut encoder = GzEncoder::new(out, Compression::fast());
-                encoder.write_all(body).and_then(|()| encoder.finish())
+                feed(GzEncoder::new(out, Compression::fast()), body).and_then(GzEncoder::finish)
             }
             Self::Deflate => {
-                let mut encoder = ZlibEncoder::new(out, Compression::fast());
-                encoder.write_all(body).and_then(|()| encoder.finish())
+                feed(ZlibEncoder::new(out, Compression::fast()), body).and_then(ZlibEncoder::finish)
             }
         };
-        Bytes::from(compressed.expect("writing to memory cannot fail"))
+        compressed.expect("writing to memory cannot fail")
     }
 }
 
+fn feed<W: Write>(mut encoder: W, body: &[u8]) -> io::Result<W> {
+    for piece in body.chunks(PIECE_BYTES) {
+        pause::point();
+        encoder.write_all(piece)?;
+    }
+    Ok(encoder)
+}
+
 /// The encoding that a client accepts, gzip first.
-fn accepted(request: &HeaderMap) -> Option<Encoding> {
-    let accepts = |wanted: Encoding| {
-        request
-            .get_all(ACCEPT_ENCODING)
-            .iter()
-            .filter_map(|value| value.to_str().ok())
-            .flat_map(|value| value.split(','))
-            .any(|offer| offers(offer, wanted.name()))
+fn accepted(request: &Head<'_>) -> Option<Encoding> {
+    let accepts = |wanted: &Encoding| {
+        request.members(Field::AcceptEncoding).any(|offer| offers(offer, wanted.name()))
     };
-    [Encoding::Gzip, Encoding::Deflate].into_iter().find(|encoding| accepts(*encoding))
+    [Encoding::Gzip, Encoding::Deflate].into_iter().find(accepts)
 }
 
 /// Whether one member of Accept-Encoding offers `name` with a weight other than 0.
@@ -243,14 +228,14 @@ fn offers(offer: &str, name: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::edge::Limits;
 
     #[track_caller]
     fn check(accept: &[&str], expected: Option<Encoding>) {
-        let mut headers = HeaderMap::new();
-        for value in accept {
-            headers.append(ACCEPT_ENCODING, HeaderValue::from_str(value).expect("plain"));
-        }
-        assert_eq!(accepted(&headers), expected, "{accept:?}");
+        let lines: String = accept.iter().map(|it| format!("accept-encoding: {it}\r\n")).collect();
+        let text = format!("GET / HTTP/1.1\r\n{lines}\r\n");
+        let head = Head::parse(text.as_bytes(), &Limits::default()).expect("plain").expect("whole");
+        assert_eq!(accepted(&head), expected, "{accept:?}");
     }
 
     #[test]

@@ -5,26 +5,22 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::stream::{self, BoxStream, StreamExt as _};
-use hyper::Response;
-use hyper::header::{CONNECTION, HeaderMap, HeaderName, HeaderValue};
+use futures_util::stream::{self, StreamExt as _};
 use stator_access::{Caller, Origin};
 use stator_coordinator::Environment as _;
 use stator_coordinator::sidecars::{Exchange, Subscription, cluster_id, routes};
 use stator_operation::permission::any_use;
 use stator_protocol::ApiError;
-use stator_protocol::sidecar::{self, DESCRIBE_ROUTES, Hints, Mode, RoutesInput, WATCH, identity};
+use stator_protocol::sidecar::{
+    DESCRIBE_ROUTES, Hints, KEEP, LEADER, Mode, NODE, RoutesInput, WATCH, identity,
+};
 use tokio::sync::watch;
 
 use super::Service as _;
-use super::reply::{CHECKSUM, ReplyBody};
+use super::head::{Field, Head};
+use super::reply::{Frames, Response};
 use crate::clock;
 use crate::node::Node;
-
-const MODE: HeaderName = HeaderName::from_static(sidecar::MODE);
-const KEEP: HeaderName = HeaderName::from_static(sidecar::KEEP);
-const LEADER: HeaderName = HeaderName::from_static(sidecar::LEADER);
-const NODE: HeaderName = HeaderName::from_static(sidecar::NODE);
 
 /// For so long a node that stops has sidecars close their connections, before it closes those that are idle. A write that met a
 /// closing connection would be one that may have been done.
@@ -46,7 +42,7 @@ pub(super) struct Sidecars {
 pub(super) struct Visit {
     pub(super) exchange: Exchange,
     /// The body of its answer, if that is a stream.
-    frames: Mutex<Option<BoxStream<'static, Bytes>>>,
+    frames: Mutex<Option<Frames>>,
 }
 
 impl Sidecars {
@@ -61,8 +57,8 @@ impl Sidecars {
     }
 
     /// `None` if these are not the headers of a sidecar.
-    pub(super) fn visit(&self, headers: &HeaderMap) -> Option<Arc<Visit>> {
-        let mode = Mode::parse(headers.get(MODE)?.to_str().ok()?);
+    pub(super) fn visit(&self, head: &Head<'_>) -> Option<Arc<Visit>> {
+        let mode = Mode::parse(head.single(Field::SidecarMode)?);
         self.connected_until.store(clock::running().as_secs() + IDLE_SECONDS, Ordering::Relaxed);
         Some(Arc::new(Visit { exchange: Exchange::new(mode), frames: Mutex::default() }))
     }
@@ -125,23 +121,20 @@ impl Sidecars {
     }
 
     /// Adds what a sidecar gets beside its answer. It `greets` a node by `GET /`.
-    pub(super) fn complete(&self, response: &mut Response<ReplyBody>, visit: &Visit, greets: bool) {
+    pub(super) fn complete(&self, response: &mut Response, visit: &Visit, greets: bool) {
         let Hints { keep, leader } = visit.exchange.hints();
         let added = [
             (KEEP, keep.map(|keep| keep.to_string())),
             (LEADER, leader.map(|leader| leader.to_string())),
             (NODE, greets.then(|| identity(&cluster_id(&*self.node), self.node.id()))),
-            (CONNECTION, self.is_stopping.borrow().then(|| "close".to_owned())),
         ];
         for (name, value) in added {
-            if let Some(value) = value.and_then(|value| HeaderValue::try_from(value).ok()) {
-                response.headers_mut().insert(name, value);
+            if let Some(value) = value {
+                response.add(name, value);
             }
         }
-        if let Some(frames) = visit.frames.lock().unwrap_or_else(PoisonError::into_inner).take() {
-            response.headers_mut().remove(CHECKSUM);
-            *response.body_mut() = ReplyBody::Frames(frames);
-        }
+        response.reply.close |= *self.is_stopping.borrow();
+        response.frames = visit.frames.lock().unwrap_or_else(PoisonError::into_inner).take();
     }
 
     /// Ends all streams, and gives sidecars the time to turn to other nodes.

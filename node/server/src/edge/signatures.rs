@@ -4,11 +4,11 @@
 
 use std::sync::Arc;
 
-use hyper::http::request::Parts;
 use stator_access::{Caller, Origin, Rejection};
 use stator_protocol::ApiError;
 use stator_protocol::signature::{BodyHash, Received, Signed};
 
+use super::head::{Field, Head};
 use super::{Client, Edge, Service};
 use crate::audit;
 
@@ -29,7 +29,7 @@ impl<S: Service> Edge<S> {
     pub(super) fn check_head<'a>(
         &self,
         regions: &[String],
-        (head, headers): (&'a Parts, &'a [(&'a str, &'a [u8])]),
+        (head, headers): (&'a Head<'a>, &'a [(&'a str, &'a [u8])]),
         (client, origin): (&Client, &Origin),
     ) -> Result<Claim<'a>, ApiError> {
         let received = Received { path: head.uri.path(), query: head.uri.query(), headers };
@@ -65,10 +65,10 @@ impl<S: Service> Edge<S> {
     /// Where signatures are not checked: the caller that a request names, if there is one, so that policies can be tried out.
     pub(super) fn claimed(
         &self,
-        head: &Parts,
+        head: &Head<'_>,
         (client, origin): (&Client, &Origin),
     ) -> Arc<Caller> {
-        let token = head.headers.get(super::answer::TOKEN).and_then(|token| token.to_str().ok());
+        let token = head.first(Field::Token).and_then(|token| str::from_utf8(token).ok());
         let found = self.callers.find((client, token), |id| self.service.access_key(id), origin.at);
         found.unwrap_or_else(|_| Arc::clone(&self.anybody))
     }
@@ -98,9 +98,4 @@ impl<S: Service> Edge<S> {
             audit::rejected(origin.address, key, code);
         }
     }
-}
-
-/// The headers of a request, to be checked.
-pub(super) fn headers(head: &Parts) -> Vec<(&str, &[u8])> {
-    head.headers.iter().map(|(name, value)| (name.as_str(), value.as_bytes())).collect()
 }

@@ -1,39 +1,37 @@
 //! Requests to the Security Token Service, at the same port: see [`stator_access::sts`].
 
-use bytes::Bytes;
 use hyper::StatusCode;
-use hyper::body::Incoming;
-use hyper::http::request::Parts;
 use stator_access::Origin;
 use stator_access::sts::{self, Answer, Assume, Error, Request};
 use stator_protocol::signature::BodyHash;
 
 use super::answer::{not_found, refuse_body};
-use super::budget::Hold;
+use super::body::Incoming;
+use super::head::Head;
 use super::reply::Reply;
-use super::signatures::{UNKNOWN, headers};
-use super::{Client, Edge, Limits, Service, body};
+use super::signatures::UNKNOWN;
+use super::{Client, Edge, Limits, Service};
 use crate::{ACCOUNT, audit, random};
 
 impl<S: Service> Edge<S> {
     /// Reads a form and answers it. It need not be signed, so all forms share one small part of the budget.
     pub(super) async fn answer_form(
         &self,
-        (head, body): (&Parts, Incoming),
+        (head, body): (&Head<'_>, &mut Incoming<'_, '_>),
         from: (&Client, &Origin),
         request_id: &str,
-    ) -> (Reply, Hold) {
-        let stranger = Client::default();
+    ) -> Reply {
+        let mut hold = self.budget.hold(&Client::default());
         let limits = Limits { body_bytes: sts::BODY_BYTES, ..Limits::clone(&self.limits) };
-        let body = match body::read(body, &limits, self.budget.hold(&stranger)).await {
+        let body = match body.read(&limits, &mut hold).await {
             Ok(body) => body,
-            Err(error) => return (refuse_body(error), self.budget.hold(&stranger)),
+            Err(error) => return refuse_body(error),
         };
-        let answer = match Request::parse(&body.bytes) {
-            None => return (not_found(), body.hold),
+        let answer = match Request::parse(&body) {
+            None => return not_found(),
             Some(Err(error)) => Err(error),
             Some(Ok(Request::Assume(request))) => self.assume(&request, from.1, request_id),
-            Some(Ok(Request::Identity)) => self.identity(head, &body.bytes, from),
+            Some(Ok(Request::Identity)) => self.identity(head, &body, from),
         };
         let (status, xml) = match answer {
             Ok(answer) => (StatusCode::OK, answer.xml(request_id)),
@@ -42,14 +40,7 @@ impl<S: Service> Edge<S> {
                 error.xml(request_id),
             ),
         };
-        (
-            Reply {
-                body: Bytes::from(xml),
-                content_type: Some("text/xml"),
-                ..Reply::empty(status)
-            },
-            body.hold,
-        )
+        Reply { body: xml.into(), content_type: Some("text/xml"), ..Reply::empty(status) }
     }
 
     fn assume(&self, request: &Assume, origin: &Origin, request_id: &str) -> Result<Answer, Error> {
@@ -69,13 +60,13 @@ impl<S: Service> Edge<S> {
 
     fn identity(
         &self,
-        head: &Parts,
+        head: &Head<'_>,
         body: &[u8],
         from: (&Client, &Origin),
     ) -> Result<Answer, Error> {
         let caller = match &self.signed_regions {
             Some(regions) => {
-                let headers = headers(head);
+                let headers = head.headers();
                 self.check_body(
                     self.check_head(regions, (head, &headers), from)?,
                     &BodyHash::of(body),

@@ -51,7 +51,7 @@ pub(super) struct Answering {
     /// For walks through ranges, of which each node has its own.
     walks: Arc<Turns<NodeId>>,
     /// For writes that take long.
-    apart: Apart<NodeId>,
+    apart: Apart,
 }
 
 impl Answering {
@@ -59,12 +59,12 @@ impl Answering {
         node: Arc<Node>,
         others: Arc<Others>,
         workers: Handle,
-        apart: Handle,
+        apart: Apart,
     ) -> Arc<Self> {
         let (room, unsent) = (Arc::new(Semaphore::new(QUESTIONS_KIB)), AtomicUsize::new(0));
         // Half of the threads may be at work for clients of this node.
         let walks = Turns::new(threads() / 4);
-        Arc::new(Self { node, others, workers, room, unsent, walks, apart: Apart::new(apart) })
+        Arc::new(Self { node, others, workers, room, unsent, walks, apart })
     }
 
     /// Takes everything from the lane until the transport ends.
@@ -159,7 +159,7 @@ impl Answering {
         from: NodeId,
         work: impl Future<Output = WriteAnswer> + Send + 'static,
     ) -> WriteAnswer {
-        let answer = self.apart.work(&from, DEADLINE, work).await;
+        let answer = self.apart.work(&format!("node {from}").into(), DEADLINE, work).await;
         // It has not begun.
         answer.unwrap_or(WriteAnswer::NotDone(wire::NotDone::Busy))
     }

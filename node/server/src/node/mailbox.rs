@@ -13,11 +13,15 @@ use std::sync::mpsc::{RecvTimeoutError, SendError};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// A new queue: its two ends.
-pub(in crate::node) fn mailbox<T>() -> (Sender<T>, Receiver<T>) {
-    let queue = Queue { waiting: VecDeque::new(), senders: 1, asleep: false, closed: false };
+use crate::clock;
+use crate::slow::Steps;
+
+/// A new queue: its two ends. Long waits in it are noted among the `steps` of the thread that receives.
+pub(in crate::node) fn mailbox<T>(steps: Steps) -> (Sender<T>, Receiver<T>) {
+    let (waiting, since) = (VecDeque::new(), Duration::ZERO);
+    let queue = Queue { waiting, since, senders: 1, asleep: false, closed: false };
     let shared = Arc::new(Shared { queue: Mutex::new(queue), woken: Condvar::new() });
-    (Sender(Arc::clone(&shared)), Receiver { taken: VecDeque::new(), shared })
+    (Sender(Arc::clone(&shared)), Receiver { taken: VecDeque::new(), shared, steps })
 }
 
 struct Shared<T> {
@@ -28,6 +32,8 @@ struct Shared<T> {
 
 struct Queue<T> {
     waiting: VecDeque<T>,
+    /// When the first of them came.
+    since: Duration,
     senders: usize,
     /// The receiver waits to be woken.
     asleep: bool,
@@ -63,6 +69,9 @@ impl<T> Sender<T> {
         if queue.closed {
             return Err(SendError(it));
         }
+        if queue.waiting.is_empty() {
+            queue.since = clock::running();
+        }
         queue.waiting.push_back(it);
         self.0.wake(queue);
         Ok(())
@@ -91,6 +100,7 @@ pub(in crate::node) struct Receiver<T> {
     /// Taken from the queue, and not yet asked for.
     taken: VecDeque<T>,
     shared: Arc<Shared<T>>,
+    steps: Steps,
 }
 
 impl<T> Receiver<T> {
@@ -110,9 +120,8 @@ impl<T> Receiver<T> {
             queue = woken.unwrap_or_else(PoisonError::into_inner).0;
             queue.asleep = false;
         }
-        mem::swap(&mut queue.waiting, &mut self.taken);
         let is_over = queue.senders == 0;
-        drop(queue);
+        take(queue, &mut self.taken, &self.steps);
         let none = if is_over { RecvTimeoutError::Disconnected } else { RecvTimeoutError::Timeout };
         self.taken.pop_front().ok_or(none)
     }
@@ -120,9 +129,19 @@ impl<T> Receiver<T> {
     /// The next one, if there is one now.
     pub(in crate::node) fn next_waiting(&mut self) -> Option<T> {
         if self.taken.is_empty() {
-            mem::swap(&mut self.shared.lock().waiting, &mut self.taken);
+            take(self.shared.lock(), &mut self.taken, &self.steps);
         }
         self.taken.pop_front()
+    }
+}
+
+/// Moves all that waits to `taken`, which is empty.
+fn take<T>(mut queue: MutexGuard<'_, Queue<T>>, taken: &mut VecDeque<T>, steps: &Steps) {
+    mem::swap(&mut queue.waiting, taken);
+    let since = queue.since;
+    drop(queue);
+    if !taken.is_empty() {
+        steps.ended("queue", since);
     }
 }
 
@@ -142,9 +161,14 @@ mod tests {
     use std::sync::mpsc::RecvTimeoutError::{Disconnected, Timeout};
     use std::time::Duration;
 
-    use super::mailbox;
+    use super::{Arc, Receiver, Sender};
+    use crate::slow::Slow;
 
     const LONG: Duration = Duration::from_secs(60);
+
+    fn mailbox<T>() -> (Sender<T>, Receiver<T>) {
+        super::mailbox(Arc::new(Slow::default()).steps("test"))
+    }
 
     #[test]
     fn everything_arrives_once_and_in_the_order_of_its_sender() {

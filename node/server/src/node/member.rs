@@ -35,6 +35,7 @@ use super::{Error, Node, Running};
 use crate::config::{Config, Repair};
 use crate::metrics::{Metrics, NodeMetrics};
 use crate::peer::{self, KnownNode, Message, Peers, Security};
+use crate::turns::Apart;
 
 /// How often to look at the catalog's list of nodes if nothing has changed.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -217,7 +218,7 @@ impl Candidate {
         self,
         begun: Begun,
         workers: &Handle,
-        apart: &Handle,
+        apart: &Apart,
     ) -> Result<(Arc<Node>, Running), Error> {
         let (nodes, joined) = match begun {
             Begun::Formed(Founding { nodes, .. }) => (nodes, None),

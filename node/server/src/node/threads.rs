@@ -169,9 +169,10 @@ pub(super) fn start(
 ) -> std::io::Result<(Sender<Event>, Arc<Picture>, Threads)> {
     let Parts { core, log, cipher, engine, durability, peers, held, pace } = parts;
     let encryption = cipher.as_ref().map(|cipher| Arc::clone(&cipher.encryption));
-    let (events, inbox) = mailbox();
-    let (log_tasks, log_inbox) = mailbox();
-    let (apply_tasks, apply_inbox) = mailbox();
+    let steps = |thread| metrics.slow.steps(thread);
+    let (events, inbox) = mailbox(steps("core"));
+    let (log_tasks, log_inbox) = mailbox(steps("log"));
+    let (apply_tasks, apply_inbox) = mailbox(steps("apply"));
     let (sweeps, sweep_inbox) = mpsc::channel();
     let picture = Arc::new(Picture::new(log::is_long(&log)));
     // Gets a message when the store should be synced now; ends when no sender is left.
@@ -196,6 +197,7 @@ pub(super) fn start(
         peers: peers.clone(),
         picture: Arc::clone(&picture),
         metrics: Arc::clone(&metrics.log),
+        steps: steps("log"),
     };
     spawn("log", Box::new(move || log_loop.run()))?;
     let apply_loop = ApplyLoop {
@@ -205,9 +207,11 @@ pub(super) fn start(
         persist: persist.clone(),
         store: metrics.store.clone(),
         replica: metrics.replica.clone(),
+        steps: steps("apply"),
     };
     spawn("apply", Box::new(move || apply_loop.run()))?;
-    let sweep_loop = SweepLoop { engine: Arc::clone(&engine), inbox: sweep_inbox };
+    let sweep_loop =
+        SweepLoop { engine: Arc::clone(&engine), inbox: sweep_inbox, steps: steps("sweep") };
     spawn("sweep", Box::new(move || sweep_loop.run()))?;
     let core_events = events.clone();
     let persist_loop = PersistLoop {
@@ -216,6 +220,7 @@ pub(super) fn start(
         due: persist_inbox,
         core: core_events,
         metrics: metrics.store.clone(),
+        steps: steps("persist"),
     };
     spawn("persist", Box::new(move || persist_loop.run()))?;
     let (snapshots, orders) = mpsc::channel();
@@ -242,6 +247,7 @@ pub(super) fn start(
         space,
         complaints: Complaints::default(),
         metrics: metrics.replica.clone(),
+        steps: steps("core"),
     };
     spawn("core", Box::new(move || core_loop.run()))?;
     Ok((events, picture, Threads { handles }))

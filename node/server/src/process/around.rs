@@ -17,7 +17,7 @@ use crate::config::ClientTls;
 use crate::edge::{Certificate, Edge, Limits, Listener, Port, Service};
 use crate::metrics::Metrics;
 use crate::priority::give_way;
-use crate::turns::{threads, threads_apart};
+use crate::turns::{Apart, threads, threads_apart};
 
 /// How long work that was cut off may take to notice.
 const ABANDON_TIME: Duration = Duration::from_secs(1);
@@ -153,8 +153,9 @@ pub(super) fn listen((option, address): Named) -> Result<net::TcpListener, Start
 pub(super) struct Workers {
     /// Of the client ports.
     pub(super) edge: Runtime,
-    /// For what takes long: see [`Apart`](crate::turns::Apart).
-    pub(super) apart: Runtime,
+    /// For what takes long, and its threads.
+    pub(super) apart: Apart,
+    threads_apart: Runtime,
 }
 
 impl Workers {
@@ -163,13 +164,13 @@ impl Workers {
         let edge = runtime("edge", nodes * threads()).map_err(StartError::Threads)?;
         let mut apart = builder("apart", threads_apart());
         let apart = apart.on_thread_start(give_way).build().map_err(StartError::Threads)?;
-        Ok(Self { edge, apart })
+        Ok(Self { edge, apart: Apart::new(apart.handle().clone()), threads_apart: apart })
     }
 
     /// Ends them, and with them whatever still runs there.
     pub(super) fn abandon(self) {
         abandon(self.edge);
-        abandon(self.apart);
+        abandon(self.threads_apart);
     }
 }
 

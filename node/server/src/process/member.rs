@@ -132,8 +132,7 @@ pub(super) fn run(
     for (Member { config, clients, around, candidate }, begun) in members.into_iter().zip(begun) {
         let waits = Some("its replicas wait for their leaders".to_owned());
         around.health.waits_for(Membership { waits_for: waits, namesake: None });
-        let (node, threads) =
-            candidate.start(begun, workers.edge.handle(), workers.apart.handle())?;
+        let (node, threads) = candidate.start(begun, workers.edge.handle(), &workers.apart)?;
         around.admin.introduce(&node);
         nodes.push(node);
         running.push(threads);
@@ -169,7 +168,7 @@ pub(super) fn run(
                 Clients::Signing => (Vec::new(), false),
             };
             let service = AtOnce::new(Arc::clone(node), waited, resets);
-            let apart = workers.apart.handle().clone();
+            let apart = workers.apart.clone();
             let edge = Edge::new(service, &config.region, limits, metrics, apart);
             let edge = edge.serving_sidecars(Arc::clone(node));
             edges.push(Arc::new(match clients {

@@ -13,7 +13,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::body::Incoming;
-use hyper::header::{AGE, CONTENT_TYPE, HOST, HeaderMap, HeaderValue, ORIGIN, SERVER};
+use hyper::header::{
+    AGE, AUTHORIZATION, CONTENT_TYPE, HOST, HeaderMap, HeaderValue, ORIGIN, SERVER,
+};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
@@ -30,7 +32,8 @@ use tokio::time::timeout;
 
 use super::Upstream;
 use super::bodies::{Bodies, Unread};
-use crate::edge::{CHECKSUM, Listener, REQUEST_ID, TARGET, accept_failed, signed_for, single};
+use super::headers::{CHECKSUM, REQUEST_ID, TARGET, single};
+use crate::edge::{Listener, accept_failed, signed_for};
 
 type Sidecar = stator_sidecar::Sidecar<Upstream>;
 type Reply = Response<Full<Bytes>>;
@@ -153,7 +156,7 @@ async fn answer(sidecar: &Arc<Sidecar>, bodies: &Bodies, request: Request<Incomi
             false => plain(StatusCode::NOT_FOUND, UNKNOWN_OPERATION_PAGE.into()),
         };
     };
-    let Some(region) = signed_for(headers) else {
+    let Some(region) = single(headers, AUTHORIZATION).and_then(signed_for) else {
         return refuse(ApiError::missing_authentication_token());
     };
     let Some(target) = target else { return refuse(ApiError::unknown_operation()) };

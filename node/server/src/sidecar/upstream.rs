@@ -20,8 +20,8 @@ use super::Error;
 use super::bodies::Bodies;
 use super::connections::Connections;
 use super::credentials::Credentials;
+use super::headers::{CHECKSUM, REQUEST_ID, single};
 use crate::cli::{self, Endpoint};
-use crate::edge::{CHECKSUM, REQUEST_ID, single};
 use crate::metrics::SidecarMetrics;
 use crate::{clock, random};
 

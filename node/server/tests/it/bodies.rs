@@ -50,6 +50,22 @@ fn bodies_are_accepted_up_to_16_mib() {
 }
 
 #[test]
+fn a_request_behind_a_body_of_any_length_is_answered() {
+    let server = Server::start();
+    let mut client = server.connect();
+    // Around the room that a connection has for a request, and the pieces in which longer bodies are read.
+    let lengths: Vec<usize> =
+        (7_700..8_300).step_by(7).chain([2, 65_536, 65_537, 200_000]).collect();
+    for pair in lengths.chunks(2) {
+        client.send(
+            pair.iter().flat_map(|bytes| list_tables("", object(*bytes))).collect::<Vec<_>>(),
+        );
+        pair.iter().for_each(|_| client.response().expect("200 OK", &reply_json(0)));
+    }
+    server.await_calls(lengths.len(), lengths.len());
+}
+
+#[test]
 fn a_declared_length_beyond_the_limit_is_refused_before_the_body() {
     let server = Server::start();
     let mut client = server.connect();

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use stator_operation::{Operation, Request, ServiceInfo};
 use stator_protocol::{ApiError, ErrorCode};
 use stator_server::config::Config;
-use stator_server::edge::{Sent, Service};
+use stator_server::edge::{Apart, Sent, Service};
 use stator_server::metrics::Metrics;
 use stator_server::node::member::Candidate;
 use stator_server::node::{Node, Running};
@@ -126,7 +126,8 @@ seeds: [{}]
             let begun = async { timeout(PATIENCE, candidate.begun(|_| ())).await };
             let begun = self.workers.block_on(begun).expect("in time").expect("becomes a member");
             let threads = self.workers.handle();
-            let started = candidate.start(begun, threads, threads).expect("starts");
+            let started =
+                candidate.start(begun, threads, &Apart::new(threads.clone())).expect("starts");
             let place = self.place_mut(*at);
             (place.running, place.metrics) = (Some(started), Some(metrics));
         }

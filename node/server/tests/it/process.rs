@@ -262,6 +262,35 @@ fn an_operator_lists_tables_and_whose_they_are() {
 }
 
 #[test]
+fn an_operator_lists_the_slowest_requests() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let mut process = Process::start(directory.path(), &["--in-memory"]);
+    let admin = process.admin().to_string();
+    let slow = |more: &[&str]| {
+        let listed = run(&[&["admin", "slow", "--address", &admin], more].concat()).stdout;
+        String::from_utf8(listed).expect("is text")
+    };
+    assert_eq!(slow(&[]), "No request of the last ten minutes took a millisecond.\n");
+    // It is in flight for as long as a process takes to start and to end.
+    let (request, mut client) = (list_tables("", "{}"), Client::connect(process.client));
+    let (most, last) = request.split_at(request.len() - 1);
+    client.send(most);
+    eventually("it is in flight", || {
+        let mut port = Client::connect(admin.parse().expect("an address"));
+        port.send("GET /metrics HTTP/1.1\r\nhost: x\r\n\r\n");
+        port.response().text().contains("stator_server_requests_in_flight 1")
+    });
+    assert_eq!(slow(&["--json"]).split_whitespace().collect::<String>(), r#"{"requests":[]}"#);
+    client.send(last);
+    let reply = client.response();
+    let listed = slow(&[]);
+    let rows: Vec<Vec<_>> = listed.lines().map(|line| line.split_whitespace().collect()).collect();
+    assert_eq!(rows[0], ["MS", "OPERATION", "STATUS", "AGO", "STEPS"]);
+    assert_eq!((rows.len(), &rows[1][1..4]), (2, ["ListTables", "200", "0min"].as_slice()));
+    assert!(slow(&["--json"]).contains(reply.header("x-amzn-requestid").expect("has an id")));
+}
+
+#[test]
 fn a_cluster_is_not_started_with_fewer_nodes_than_it_has() {
     let refuses = |directory: &Path, arguments: &[&str], says: &[&str]| {
         let all = [["dev", "--listen", "127.0.0.1:0"].as_slice(), arguments].concat();

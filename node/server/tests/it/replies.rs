@@ -87,6 +87,21 @@ fn other_verbs_and_content_types_are_not_found() {
 }
 
 #[test]
+fn a_client_of_http_1_0_keeps_its_connection_only_if_it_asks() {
+    let server = Server::start();
+    let mut client = server.connect();
+    for (asked, answered) in [("connection: keep-alive\r\n", "keep-alive"), ("", "close")] {
+        client.send(format!("GET / HTTP/1.0\r\n{asked}\r\n"));
+        let reply = client.response();
+        assert_eq!(
+            (&*reply.status, reply.header("connection")),
+            ("HTTP/1.0 200 OK", Some(answered))
+        );
+    }
+    client.expect_end();
+}
+
+#[test]
 fn a_connect_is_the_last_request_of_its_connection() {
     let server = Server::start();
     let mut client = server.connect();

@@ -11,7 +11,7 @@ use stator_catalog::AccessKey;
 use stator_operation::{Operation, Reply, Request};
 use stator_protocol::ApiError;
 use stator_server::clock;
-use stator_server::edge::{Edge, Limits, Port, Sent, Service};
+use stator_server::edge::{Apart, Edge, Limits, Port, Sent, Service};
 use stator_server::metrics::Metrics;
 use tokio::runtime::Runtime;
 use tokio::sync::{Semaphore, oneshot};
@@ -142,8 +142,13 @@ impl Server {
         let metrics = Arc::new(Metrics::new().expect("names differ"));
         let calls = Arc::new((Mutex::new(Calls::default()), Condvar::new()));
         let double = Double { script, calls: Arc::clone(&calls) };
-        let edge =
-            Edge::new(double, "us-east-1", limits, Arc::clone(&metrics), runtime.handle().clone());
+        let edge = Edge::new(
+            double,
+            "us-east-1",
+            limits,
+            Arc::clone(&metrics),
+            Apart::new(runtime.handle().clone()),
+        );
         let edge = Arc::new(change(edge));
         let port = Port::take(([127, 0, 0, 1], 0).into()).expect("a free port");
         let listener = runtime.block_on(async { port.listen() }).expect("nobody else has it");

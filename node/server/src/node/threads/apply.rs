@@ -9,6 +9,7 @@ use super::fail_stop;
 use crate::clock;
 use crate::metrics::{ReplicaMetrics, StoreMetrics};
 use crate::node::mailbox::{Receiver, Sender};
+use crate::slow::Steps;
 
 /// How often a keyspace that was skipped is looked at again: the store has nothing to wait on.
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
@@ -24,6 +25,7 @@ pub(super) struct ApplyLoop {
     pub(super) persist: mpsc::Sender<()>,
     pub(super) store: StoreMetrics,
     pub(super) replica: ReplicaMetrics,
+    pub(super) steps: Steps,
 }
 
 impl ApplyLoop {
@@ -52,6 +54,9 @@ impl ApplyLoop {
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => return false,
         }
+        if wait == LOOK_AGAIN {
+            self.steps.ended("backlog", now);
+        }
         while let Some(tasks) = self.inbox.next_waiting() {
             self.applier.push(tasks, now);
         }
@@ -63,6 +68,7 @@ impl ApplyLoop {
         let began = clock::running();
         match self.applier.apply(began, pace) {
             Ok(round) => {
+                self.steps.ended("write", began);
                 let took = round.committed.then(|| clock::running().saturating_sub(began));
                 self.store.applied(took, round.skipped);
                 self.replica.waits(self.applier.waiting_bytes());
@@ -72,11 +78,12 @@ impl ApplyLoop {
                         Applied::CaughtUp { .. } => -1,
                         Applied::UpTo { .. } | Applied::Closed { .. } | Applied::Split { .. } => 0,
                     });
-                    if let Applied::Split { .. } = applied {
-                        // Writes wait for that.
+                    let is_split = matches!(applied, Applied::Split { .. });
+                    let _ = self.core.send(Event::Applied(applied));
+                    if is_split {
+                        // Writes wait for that. IMPORTANT: the core must know of the split when it learns of the sync.
                         let _ = self.persist.send(());
                     }
-                    let _ = self.core.send(Event::Applied(applied));
                 }
                 round.committed
             }

@@ -13,6 +13,7 @@ use crate::clock;
 use crate::metrics::ReplicaMetrics;
 use crate::node::encryption::Encryption;
 use crate::node::mailbox::{Receiver, Sender};
+use crate::slow::Steps;
 
 /// Events that the core takes in before it flushes, at most.
 const EVENTS_A_FLUSH: usize = 4096;
@@ -28,6 +29,7 @@ pub(super) struct CoreLoop {
     pub(super) space: Arc<Space>,
     pub(super) complaints: Complaints,
     pub(super) metrics: ReplicaMetrics,
+    pub(super) steps: Steps,
 }
 
 /// Where the core's output goes.
@@ -58,6 +60,7 @@ impl CoreLoop {
                 tick = self.core.wants_ticks().then(|| tick.unwrap_or(now.running));
             }
             self.hand_out(output);
+            self.steps.ended("work", now.running);
             if !self.take_in(tick) {
                 return;
             }
@@ -85,7 +88,7 @@ impl CoreLoop {
             Err(RecvTimeoutError::Timeout) => return true,
             Err(RecvTimeoutError::Disconnected) => return false,
         };
-        let mut room = EVENTS_A_FLUSH;
+        let (began, mut room) = (clock::running(), EVENTS_A_FLUSH);
         while let Some(event) = next {
             if matches!(event, Event::Stop) {
                 return false;
@@ -95,6 +98,7 @@ impl CoreLoop {
             room -= 1;
             next = if room > 0 { self.inbox.next_waiting() } else { None };
         }
+        self.steps.ended("work", began);
         true
     }
 

@@ -12,6 +12,7 @@ use crate::metrics::LogMetrics;
 use crate::node::encryption::LogCipher;
 use crate::node::mailbox::{Receiver, Sender};
 use crate::priority::give_way;
+use crate::slow::Steps;
 
 /// After this long without a batch the log says how far it is synced.
 const IDLE_MARK: Duration = Duration::from_millis(100);
@@ -40,6 +41,7 @@ pub(super) struct LogLoop {
     pub(super) peers: Outgoing,
     pub(super) picture: Arc<Picture>,
     pub(super) metrics: Arc<LogMetrics>,
+    pub(super) steps: Steps,
 }
 
 impl LogLoop {
@@ -81,7 +83,7 @@ impl LogLoop {
             }
             if let Some(checkpoint) = &task.checkpoint {
                 self.append(&mut records)?;
-                self.log.rotate(checkpoint)?;
+                self.steps.take("rotate", || self.log.rotate(checkpoint))?;
                 let _ = self.prepare.try_send(());
                 let _ = self.persist.send(());
             }
@@ -98,7 +100,7 @@ impl LogLoop {
             self.peers.send(send);
         }
         if let Some(durable) = release {
-            self.log.release(&durable)?;
+            self.steps.take("release", || self.log.release(&durable))?;
             self.picture.log_is_released();
         }
         self.metrics.keeps(&self.log);
@@ -107,7 +109,7 @@ impl LogLoop {
 
     fn append(&mut self, records: &mut Vec<Record>) -> Result<(), stator_log::Error> {
         if !records.is_empty() {
-            self.log.append(records)?;
+            self.steps.take("sync", || self.log.append(records))?;
             self.metrics.wrote(records.len());
             records.clear();
         }

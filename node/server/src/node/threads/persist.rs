@@ -11,6 +11,7 @@ use super::{Picture, describe, fail_stop};
 use crate::clock;
 use crate::metrics::StoreMetrics;
 use crate::node::mailbox::Sender;
+use crate::slow::Steps;
 
 /// How often the store's dirty pages are written out while it is written to.
 const WRITE_OUT_EVERY: Duration = Duration::from_millis(50);
@@ -27,6 +28,7 @@ pub(super) struct PersistLoop {
     pub(super) due: Receiver<()>,
     pub(super) core: Sender<Event>,
     pub(super) metrics: StoreMetrics,
+    pub(super) steps: Steps,
 }
 
 /// What makes a store durable.
@@ -75,10 +77,14 @@ impl PersistLoop {
         let due = received != Err(RecvTimeoutError::Timeout) || is_due(progress.persisted_at);
         // Taken before the sync: it covers what was applied then, perhaps more.
         let applied = self.picture.load().applied();
-        if due && applied != progress.durable {
+        let syncs = due && applied != progress.durable;
+        if syncs {
             self.persist()?;
             progress.persisted_at = now;
             progress.durable.clone_from(&applied);
+        }
+        // Also if nothing is new: the last sync may have had a split before the core knew of that.
+        if syncs || received.is_ok() {
             let _ = self.core.send(Event::Durable(applied));
         } else if applied != progress.written_out {
             self.write_out()?;
@@ -97,13 +103,14 @@ impl PersistLoop {
             Durability::Disk { persister, .. } => persister.persist_step(),
             Durability::Memory(engine) => engine.persist(),
         }?;
+        self.steps.ended("sync", began);
         self.metrics.persisted(clock::running().saturating_sub(began));
         Ok(())
     }
 
     fn write_out(&mut self) -> Result<(), Error> {
         match &mut self.durability {
-            Durability::Disk { persister, .. } => persister.write_out(),
+            Durability::Disk { persister, .. } => self.steps.take("sync", || persister.write_out()),
             Durability::Memory(_) => Ok(()),
         }
     }
@@ -114,5 +121,33 @@ impl PersistLoop {
             Ok(usage) => self.metrics.uses(usage),
             Err(error) => tracing::warn!(error = %describe(&error), "the store cannot be measured"),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use stator_store::MemoryEngine;
+
+    use super::*;
+    use crate::metrics::Metrics;
+    use crate::node::mailbox::mailbox;
+
+    #[test]
+    fn a_sync_that_is_asked_for_is_reported_even_if_nothing_is_new() {
+        let metrics = Metrics::new().and_then(|it| it.of_node()).expect("names differ");
+        let (core, mut events) = mailbox(metrics.slow.steps("core"));
+        let mut thread = PersistLoop {
+            durability: Durability::Memory(Arc::new(MemoryEngine::default())),
+            picture: Arc::new(Picture::new(false)),
+            due: std::sync::mpsc::channel().1,
+            core,
+            metrics: metrics.store,
+            steps: metrics.slow.steps("persist"),
+        };
+        let mut progress = Progress::default();
+        thread.round(Err(RecvTimeoutError::Timeout), &mut progress).expect("in memory");
+        assert!(events.next_waiting().is_none());
+        thread.round(Ok(()), &mut progress).expect("in memory");
+        assert!(matches!(events.next_waiting(), Some(Event::Durable(_))));
     }
 }

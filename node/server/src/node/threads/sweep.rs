@@ -10,6 +10,7 @@ use stator_store::Engine;
 
 use super::{describe, fail_stop};
 use crate::clock;
+use crate::slow::Steps;
 
 /// How often tablets are dropped. Each time the store writes to disk what it has in memory; a second later is as good.
 const DROP_EVERY: Duration = Duration::from_secs(1);
@@ -40,6 +41,7 @@ impl Unused {
 pub(super) struct SweepLoop {
     pub(super) engine: Arc<dyn Engine>,
     pub(super) inbox: Receiver<Unused>,
+    pub(super) steps: Steps,
 }
 
 impl SweepLoop {
@@ -56,7 +58,9 @@ impl SweepLoop {
                     dropped = clock::running();
                     let tablets = std::mem::take(&mut unused.tablets);
                     unused.parts.retain(|part| !tablets.contains(&part.tablet()));
-                    self.engine.drop_tablets(&tablets).map(|()| left.max(tablets.len()))
+                    self.steps
+                        .take("drop", || self.engine.drop_tablets(&tablets))
+                        .map(|()| left.max(tablets.len()))
                 }
                 Err(RecvTimeoutError::Timeout) if !unused.parts.is_empty() => {
                     self.clear(&mut unused.parts).map(|()| left)

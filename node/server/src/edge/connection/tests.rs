@@ -1,7 +1,8 @@
 use std::io::IoSlice;
+use std::net::Ipv6Addr;
 use std::pin::Pin;
 use std::sync::Mutex;
-use std::task::{Context, Poll};
+use std::task::Context;
 
 use stator_catalog::AccessKey;
 use stator_operation::{Reply, Request};
@@ -9,7 +10,7 @@ use stator_protocol::ApiError;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::*;
-use crate::edge::{Limits, Sent};
+use crate::edge::{Apart, Limits, Sent};
 use crate::metrics::Metrics;
 
 /// A socket whose client sends this and then no more; it notes each write.
@@ -80,14 +81,12 @@ impl Service for Unavailable {
 #[tokio::test]
 async fn every_reply_is_one_write() {
     let metrics = Arc::new(Metrics::new().expect("names differ"));
-    let apart = tokio::runtime::Handle::current();
+    let apart = Apart::new(tokio::runtime::Handle::current());
     let edge = Arc::new(Edge::new(Unavailable, "local", Limits::default(), metrics, apart));
     let writes = Arc::new(Mutex::new(Vec::new()));
     let input = b"POST / HTTP/1.1\r\ncontent-length: 0\r\n\r\nGET / HTTP/1.1\r\n\r\n".to_vec();
     let socket = Socket { input, writes: Arc::clone(&writes) };
-    edge.connection(socket, Peer { address: Ipv6Addr::LOCALHOST.into(), is_secure: false })
-        .await
-        .expect("ends well");
+    edge.converse(Box::new(socket), Peer::new(Ipv6Addr::LOCALHOST.into(), false)).await;
     let writes = writes.lock().expect("no panic");
     assert_eq!(writes.len(), 2);
     let ends_with = |at: usize, end: &str| String::from_utf8_lossy(&writes[at]).ends_with(end);
