@@ -3,7 +3,7 @@
 .DEFAULT_GOAL := help
 STAGE := .ci/stage
 SCRIPTS := .ci/run .ci/stage .ci/tools .ci/advisories .ci/clients .ci/planted .ci/accept .ci/release .ci/soak .ci/fuzz \
-	.ci/dynalite .ci/terraform .ci/stores .ci/key-services .ci/image-root .ci/packages e2e/clients/scenario.sh \
+	.ci/dynoxide .ci/terraform .ci/stores .ci/key-services .ci/image-root .ci/packages e2e/clients/scenario.sh \
 	$(addprefix e2e/cluster/,lib up volume down enter images prometheus moto install test aws next-format offline/docker offline/system offline/node-image \
 	offline/runc-bounded offline/pod-network offline/programs/build)
 
@@ -66,6 +66,7 @@ fuzz: ## Fuzz readers of foreign bytes, guided by coverage, each for MINUTES=5
 .PHONY: bench
 bench: ## Measure the release build against bare programs and write docs/BENCHMARKS.md
 	@$(STAGE) build cargo build --release --locked -p stator-server -p stator-bench
+	@$(STAGE) peer .ci/dynoxide
 	@$(STAGE) bench cargo run --release --locked --quiet -p stator-bench -- run --page docs/BENCHMARKS.md
 
 PROFILE ?= dev

@@ -1,6 +1,7 @@
 //! The command line of `stator-bench`.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
 
@@ -12,8 +13,8 @@ use crate::error::{Error, Result};
 use crate::figure::{Figure, Row};
 use crate::figures::FIGURES;
 use crate::machine::{Circumstances, Neighbours};
-use crate::peers;
-use crate::report::{Measured, Report};
+use crate::proc::load_average;
+use crate::report::{Measured, QUIET_LOAD, Report};
 use crate::versus;
 
 /// Measure a storage node of Stator against what this machine can do at all
@@ -31,8 +32,6 @@ enum Command {
     /// Progress goes to standard error, the results to a Markdown page and to a JSON file with every
     /// sample. On a machine that others use, figures by the wall clock are marked as void.
     Run(Run),
-    /// Measure beside Dynalite, which .ci/dynalite fetches; needs Node.js
-    Peers(Peers),
     /// Measure what a change costs: two builds of the node, in turns
     Versus(Versus),
     /// Say which figures there are, and how each is measured
@@ -64,16 +63,6 @@ struct Run {
 }
 
 #[derive(Debug, Args)]
-struct Peers {
-    /// Folder in which npm installed Dynalite
-    #[arg(long, value_name = "DIR", default_value = "target/dynalite")]
-    dynalite: PathBuf,
-
-    #[command(flatten)]
-    place: Place,
-}
-
-#[derive(Debug, Args)]
 struct Versus {
     /// The build before the change; the one after it is `--node`
     #[arg(value_name = "OLDER")]
@@ -90,7 +79,7 @@ struct Place {
     #[arg(long, conflicts_with = "full")]
     quick: bool,
 
-    /// The sizes and times that the goals name: about an hour
+    /// The sizes and times that the goals name: about two hours
     #[arg(long)]
     full: bool,
 
@@ -136,7 +125,6 @@ enum Bare {
 pub fn run(cli: Cli) -> Result<()> {
     match cli.command {
         Command::Run(run) => measure(&run),
-        Command::Peers(peers) => compare(&peers),
         Command::Versus(versus) => take_turns(&versus),
         Command::Drive(plan) => drive::run(&plan),
         Command::List => {
@@ -233,22 +221,26 @@ impl<'a> Reporter<'a> {
     }
 }
 
+/// Waits until the load of a build has faded from the average, or long enough.
+fn until_quiet() {
+    eprintln!("== waiting for a load average of {QUIET_LOAD}, for five minutes at most");
+    let until = clock::now() + Duration::from_secs(300);
+    while load_average().is_ok_and(|load| load > QUIET_LOAD) && clock::now() < until {
+        clock::wait_until(clock::now() + Duration::from_secs(1));
+    }
+}
+
 fn measure(run: &Run) -> Result<()> {
     let chosen = run.chosen()?;
     let names: String = run.figures.iter().map(|name| format!(" {name}")).collect();
+    if !run.place.quick {
+        until_quiet();
+    }
     let mut reporter =
         Reporter::new(&run.place, &format!("stator-bench run{names}"), "BENCHMARKS.md")?;
     for Figure { name, title, how, run } in chosen {
         reporter.add((name, title, how), run)?;
     }
-    reporter.finish();
-    Ok(())
-}
-
-fn compare(peers: &Peers) -> Result<()> {
-    let mut reporter = Reporter::new(&peers.place, "stator-bench peers", "PEERS.md")?;
-    let title = "Beside Dynalite";
-    reporter.add(("peers", title, peers::HOW), |bench| peers::run(bench, &peers.dynalite))?;
     reporter.finish();
     Ok(())
 }
@@ -276,11 +268,9 @@ mod tests {
     fn figures_are_chosen_by_name() {
         let run = |line: &[&str]| match Cli::try_parse_from(line).unwrap().command {
             Command::Run(run) => run,
-            other @ (Command::Peers(_)
-            | Command::Versus(_)
-            | Command::List
-            | Command::Drive(_)
-            | Command::Bare(_)) => panic!("{other:?}"),
+            other @ (Command::Versus(_) | Command::List | Command::Drive(_) | Command::Bare(_)) => {
+                panic!("{other:?}")
+            }
         };
         let all = run(&["stator-bench", "run"]);
         assert_eq!(all.chosen().unwrap().len(), FIGURES.len());

@@ -22,6 +22,12 @@ pub enum Error {
         /// Where it was looked for.
         path: PathBuf,
     },
+    /// The peer is not built.
+    #[error("there is no {}: `.ci/dynoxide` builds it", path.display())]
+    NoPeer {
+        /// Where it was looked for.
+        path: PathBuf,
+    },
     /// A child ended or stayed silent instead of serving.
     #[error("{program} does not serve: {why}; its log: {log}")]
     NotServing {

@@ -6,7 +6,9 @@ pub mod hot_item;
 pub mod lag;
 pub mod listeners;
 pub mod memory;
+pub mod overload;
 pub mod partitions;
+pub mod peer;
 pub mod put_latency;
 pub mod put_rate;
 pub mod put_syncs;
@@ -15,7 +17,9 @@ pub mod regions;
 pub mod replicated_writes;
 pub mod scan;
 pub mod sidecar;
+pub mod size;
 pub mod start;
+pub mod steady;
 pub mod tables;
 pub mod transactions;
 pub mod work;
@@ -24,10 +28,13 @@ use crate::figure::Figure;
 
 /// All figures.
 pub const FIGURES: &[Figure] = &[
+    peer::FIGURE,
     read_cpu::FIGURE,
     put_rate::FIGURE,
     put_latency::FIGURE,
     put_syncs::FIGURE,
+    steady::FIGURE,
+    overload::FIGURE,
     listeners::STREAM,
     listeners::INDEX,
     lag::STREAM,
@@ -45,6 +52,7 @@ pub const FIGURES: &[Figure] = &[
     hot_item::FIGURE,
     memory::FIGURE,
     scan::FIGURE,
+    size::FIGURE,
     start::FIGURE,
     tables::FIGURE,
     replicated_writes::FIGURE,

@@ -59,7 +59,17 @@ impl Connection {
     /// # Errors
     /// If the connection fails, or what comes is no reply.
     pub fn call(&mut self, request: &[u8]) -> Result<Response<'_>> {
-        self.stream.write_all(request).map_err(io("send a request"))?;
+        self.send(request)?;
+        self.receive()
+    }
+
+    /// The first half of a [`call`](Self::call).
+    pub(crate) fn send(&mut self, request: &[u8]) -> Result<()> {
+        self.stream.write_all(request).map_err(io("send a request"))
+    }
+
+    /// The second half.
+    pub(crate) fn receive(&mut self) -> Result<Response<'_>> {
         self.filled = 0;
         let head = loop {
             if let Some(end) = end_of_head(self.read()) {

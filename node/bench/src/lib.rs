@@ -34,7 +34,6 @@ pub mod item;
 pub mod line;
 pub mod load;
 pub mod machine;
-pub mod peers;
 pub mod proc;
 pub mod process;
 pub mod report;

@@ -105,6 +105,35 @@ impl Fleet {
         })
     }
 
+    /// The same for `length`, by one thread that goes round the connections. With hundreds of threads the client would be what
+    /// is measured.
+    ///
+    /// # Errors
+    /// If a connection fails or a reply is wrong.
+    pub fn round_robin(&mut self, length: Duration, work: &impl Work) -> Result<Outcome> {
+        let (mut requests, mut scratch) = (Requests::to(self.address), Vec::new());
+        let (start, mut latency) = (clock::now(), histogram());
+        let mut in_flight = vec![None; self.connections.len()];
+        loop {
+            for (connection, in_flight) in self.connections.iter_mut().zip(&mut in_flight) {
+                if let Some((number, sent)) = in_flight.take() {
+                    work.check(number, &connection.receive()?, &mut scratch)?;
+                    record(&mut latency, clock::now().saturating_duration_since(sent));
+                }
+                let now = clock::now();
+                if now < start + length {
+                    let number = self.next.fetch_add(1, Ordering::Relaxed);
+                    connection.send(work.request(number, &mut requests))?;
+                    *in_flight = Some((number, now));
+                }
+            }
+            if in_flight.iter().all(Option::is_none) {
+                let elapsed = clock::now().saturating_duration_since(start);
+                return Ok(Outcome { requests: latency.len(), elapsed, latency });
+            }
+        }
+    }
+
     /// Asks `rate` times a second for `length`, whatever the replies do.
     ///
     /// # Errors
@@ -164,6 +193,10 @@ pub fn histogram() -> Histogram<u64> {
     Histogram::new_with_bounds(1, LONGEST_NANOS, 3).expect("the bounds are in order")
 }
 
+fn record(latency: &mut Histogram<u64>, took: Duration) {
+    latency.saturating_record(u64::try_from(took.as_nanos()).unwrap_or(LONGEST_NANOS).max(1));
+}
+
 /// One connection at work.
 struct Driver<'a> {
     connection: &'a mut Connection,
@@ -198,8 +231,7 @@ impl<'a> Driver<'a> {
             let reply = self.connection.call(request)?;
             let took = clock::now().saturating_duration_since(moment);
             work.check(number, &reply, &mut scratch)?;
-            let nanos = u64::try_from(took.as_nanos()).unwrap_or(LONGEST_NANOS);
-            self.latency.saturating_record(nanos.max(1));
+            record(&mut self.latency, took);
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::figure::{Basis, Better, Goal, Row, Verdict};
 use crate::machine::Circumstances;
 
 /// Above this load average before the run, the wall clock is not believed.
-const QUIET_LOAD: f64 = 0.3;
+pub const QUIET_LOAD: f64 = 0.3;
 /// Nor if others used more than this share of the machine while a figure was measured.
 const QUIET_SHARE: f64 = 0.05;
 

@@ -8,7 +8,7 @@ use sha2::{Digest, Sha256};
 
 use crate::clock;
 
-/// The access key that clusters get before any request. `stator-node dev` and Dynalite take any.
+/// The access key that clusters get before any request. `stator-node dev` and Dynoxide take any.
 pub const ACCESS_KEY: (&str, &str) = ("stator-bench-key", "stator-bench-secret");
 
 /// What is signed, in order.

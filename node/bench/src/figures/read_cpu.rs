@@ -56,7 +56,7 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
     }
     Ok(vec![
         Row::sampled("CPU of a GetItem / CPU of a bare echo", "x", Basis::Cpu, ratios)
-            .held_to(Goal::at_most(1.4, 1.8)),
+            .held_to(Goal::at_most(1.1, 1.8)),
         Row::sampled("CPU of a GetItem", "us", Basis::Cpu, ours.micros).noted(note),
         Row::sampled("CPU of a bare echo", "us", Basis::Cpu, bare.micros),
         Row::sampled("guard: echo / echo", "x", Basis::Cpu, guards),

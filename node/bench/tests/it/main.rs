@@ -75,6 +75,16 @@ fn a_scheduled_load_asks_at_its_rate_and_counts_from_when_a_request_was_due() {
 }
 
 #[test]
+fn one_thread_checks_the_reply_to_each_request_that_it_sent() {
+    with_echo(|fleet| {
+        let work = asked(None);
+        let outcome = fleet.round_robin(Duration::from_millis(200), &work).unwrap();
+        assert!(outcome.requests > 0);
+        assert_eq!([fleet.next() - 10, work.checked.into_inner()], [outcome.requests; 2]);
+    });
+}
+
+#[test]
 fn one_wrong_reply_ends_the_measurement() {
     with_echo(|fleet| {
         let work = asked(Some(500));

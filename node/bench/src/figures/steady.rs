@@ -1,0 +1,151 @@
+//! Latency under a steady load, with all that a node does beside it.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use serde::Deserialize;
+
+use super::archive::{Admin, enable_recovery};
+use super::work::{Gets, NewItems};
+use crate::bench::{Bench, say};
+use crate::dynamo::{Requests, Session, TABLE, contains, must_be_ok};
+use crate::error::Result;
+use crate::figure::{Basis, Figure, Goal, Row};
+use crate::http::Response;
+use crate::load::{Fleet, Outcome, Until, Work};
+use crate::process::Server;
+use crate::{clock, stock};
+
+/// See the module.
+pub const FIGURE: Figure = Figure {
+    name: "steady",
+    title: "Latency at 70 % of the sustained rate",
+    how: "64 connections in turns put a new item of 1 KB and get one of 50,000, in a table with point-in-time \
+          recovery. After a third of the time it gets a global index. One node is asked as fast as it answers, \
+          and its sustained rate is that of its slowest third. Another is asked by a schedule, and latency counts \
+          from when a request was due. Each for a minute, or for ten with `--full`.",
+    run,
+};
+
+const CONNECTIONS: usize = 64;
+const KEYS: u64 = 50_000;
+const SHARE: f64 = 0.7;
+/// How many kinds of steps are named.
+const NAMED_STEPS: usize = 5;
+
+fn run(bench: &Bench) -> Result<Vec<Row>> {
+    let third = Duration::from_secs(bench.scale.choose(5, 20, 200));
+    let sustained = sustained_rate(bench, third)?;
+    let (node, mut fleet) = start(bench)?;
+    let work = Mixed::default();
+    let outcome = std::thread::scope(|scope| {
+        let load = scope.spawn(|| fleet.scheduled(SHARE * sustained, 3 * third, &work));
+        clock::wait_until(clock::now() + third);
+        add_index(&node).and(load.join().expect("a load does not panic"))
+    })?;
+    let steps = slowest_steps(&node)?;
+    node.stop()?;
+    let [p50, p99, p999] = [0.5, 0.99, 0.999].map(|share| outcome.micros(share) / 1e3);
+    let load = format!("{:.0}/s, {} throttled", outcome.rate(), work.throttled.into_inner());
+    say(&format!("{load}; p50 {p50:.2}, p99 {p99:.1}, p99.9 {p999:.1} ms; {steps}"));
+    Ok(vec![
+        Row::single("p99", "ms", Basis::Wall, p99).held_to(Goal::at_most(10.0, 25.0)).noted(load),
+        Row::single("p99 / p50", "x", Basis::Wall, p99 / p50).held_to(Goal::at_most(4.0, 8.0)),
+        Row::single("p99.9", "ms", Basis::Wall, p999)
+            .held_to(Goal::at_most(25.0, 60.0))
+            .noted(steps),
+    ])
+}
+
+/// Requests a second that are not throttled.
+fn sustained_rate(bench: &Bench, third: Duration) -> Result<f64> {
+    let (node, mut fleet) = start(bench)?;
+    let mut least = f64::INFINITY;
+    for number in 1..=3 {
+        if number == 2 {
+            add_index(&node)?;
+        }
+        let work = Mixed::default();
+        let Outcome { requests, elapsed, .. } = fleet.closed(Until::Elapsed(third), &work)?;
+        // A put that is throttled takes its get with it.
+        let done = requests.saturating_sub(2 * work.throttled.into_inner());
+        let rate = done as f64 / elapsed.as_secs_f64();
+        say(&format!("third {number}: {rate:.0}/s"));
+        least = least.min(rate);
+    }
+    node.stop().map(|()| least)
+}
+
+fn start(bench: &Bench) -> Result<(Server, Fleet)> {
+    let node = bench.node(&bench.fresh("steady"))?;
+    let mut session = Session::open(node.address())?;
+    session.create_table(TABLE)?;
+    stock::fill(&mut Fleet::open(node.address(), 8, 0)?, KEYS)?;
+    enable_recovery(&mut session)?;
+    stock::settle(node.pid())?;
+    let fleet = Fleet::open(node.address(), CONNECTIONS, KEYS)?;
+    Ok((node, fleet))
+}
+
+fn add_index(node: &Server) -> Result<()> {
+    let Session { mut requests, mut connection } = Session::open(node.address())?;
+    must_be_ok("UpdateTable", &connection.call(requests.add_index(TABLE))?)
+}
+
+/// Where the time of the slowest requests went, in words.
+fn slowest_steps(node: &Server) -> Result<String> {
+    #[derive(Deserialize)]
+    struct Slow {
+        requests: Vec<Request>,
+    }
+    #[derive(Deserialize)]
+    struct Request {
+        micros: u64,
+        steps: Vec<Step>,
+    }
+    #[derive(Deserialize)]
+    struct Step {
+        thread: String,
+        step: String,
+        micros: u64,
+    }
+    let slow = Admin::open(node.admin_address()?)?.ask("GET /v1/slow", "")?;
+    let Slow { requests } = serde_json::from_value(slow)?;
+    let all = requests.iter().map(|request| request.micros).sum::<u64>().max(1);
+    let mut sums: BTreeMap<String, u64> = BTreeMap::new();
+    for Step { thread, step, micros } in requests.into_iter().flat_map(|request| request.steps) {
+        *sums.entry(format!("{thread} {step}")).or_default() += micros;
+    }
+    let mut sums: Vec<_> = sums.into_iter().collect();
+    sums.sort_by_key(|(_, sum)| std::cmp::Reverse(*sum));
+    let named =
+        sums.iter().take(NAMED_STEPS).map(|(name, sum)| format!("{name} {} %", 100 * sum / all));
+    Ok(format!("of the slowest hundred: {}", named.collect::<Vec<_>>().join(", ")))
+}
+
+/// Puts and gets in turns. A put is throttled while the index is far behind.
+#[derive(Default)]
+struct Mixed {
+    throttled: AtomicU64,
+}
+
+impl Work for Mixed {
+    fn request<'a>(&self, number: u64, requests: &'a mut Requests) -> &'a [u8] {
+        match number % 2 {
+            0 => NewItems.request(number, requests),
+            _ => Gets { keys: KEYS }.request(number / 2, requests),
+        }
+    }
+
+    fn check(&self, number: u64, reply: &Response<'_>, scratch: &mut Vec<u8>) -> Result<()> {
+        match number % 2 {
+            0 if reply.status == 400 && contains(reply.body, b"#ThrottlingException") => {
+                self.throttled.fetch_add(1, Ordering::Relaxed);
+                Ok(())
+            }
+            0 => NewItems.check(number, reply, scratch),
+            _ => Gets { keys: KEYS }.check(number / 2, reply, scratch),
+        }
+    }
+}
