@@ -64,15 +64,32 @@ impl Costly {
 
     /// As many like it are put there as one request can have.
     pub(crate) fn batch(&self) -> Vec<u8> {
-        let put = |at: usize| {
-            let item = item(&format!(r#""pk":{{"S":"{at} in a batch"}}"#), &self.edge);
-            format!(r#"{{"PutRequest":{{"Item":{item}}}}}"#)
-        };
-        // Written as JSON an item can take more than its size.
-        let most = (BODY - 1024) / (put(10).len() + 1);
-        let puts: Vec<String> = (0..most.min(25)).map(put).collect();
-        let puts = format!(r#"{{"RequestItems":{{"{TABLE}":[{}]}}}}"#, puts.join(","));
+        let puts = self.many(25, |item| format!(r#"{{"PutRequest":{{"Item":{item}}}}}"#));
+        let puts = format!(r#"{{"RequestItems":{{"{TABLE}":[{puts}]}}}}"#);
         request(&self.client, "BatchWriteItem", &puts)
+    }
+
+    /// The same for a transaction.
+    pub(crate) fn transaction(&self) -> Vec<u8> {
+        let puts =
+            self.many(10, |item| format!(r#"{{"Put":{{"TableName":"{TABLE}","Item":{item}}}}}"#));
+        request(&self.client, "TransactWriteItems", &format!(r#"{{"TransactItems":[{puts}]}}"#))
+    }
+
+    /// An item is put there that fills a whole body with one set. That is refused.
+    pub(crate) fn too_large(&self) -> Vec<u8> {
+        // In no order, and each once.
+        let member = |at: u64| format!(r#""{:07}""#, at * 7_654_321 % 10_000_000);
+        let members: Vec<String> = (0..(BODY as u64 - 1024) / 10).map(member).collect();
+        let (key, members) = (&self.key, members.join(","));
+        self.about("PutItem", &format!(r#""Item":{{{key},"a":{{"SS":[{members}]}}}}"#))
+    }
+
+    /// Puts of at most so many items like it. Written as JSON an item can take more than its size.
+    fn many(&self, most: usize, put: impl Fn(String) -> String) -> String {
+        let put = |at: usize| put(item(&format!(r#""pk":{{"S":"{at} in a batch"}}"#), &self.edge));
+        let fitting = (BODY - 1024) / (put(10).len() + 1);
+        (0..most.min(fitting)).map(put).collect::<Vec<_>>().join(",")
     }
 
     fn expression(&self, parameter: &str) -> String {

@@ -1,62 +1,126 @@
 //! Requests at the edges of the quotas, one by one: for how long each keeps a thread that others need, and how much memory it takes.
+//!
+//! Of the threads that small requests need, all CPU time during a request counts. On those for large requests it takes turns
+//! with others, so there it counts how long another client's large requests take meanwhile.
 
 use std::collections::BTreeMap;
+use std::thread;
 use std::time::Duration;
 
 use stator_e2e::client::{KeyAttribute, client, make_table};
 use stator_e2e::effort::Effort;
 use stator_e2e::run;
 use stator_e2e::site::Site;
+use tokio::time::Instant;
 
-use crate::costly::{Connection, Costly, TABLE};
+use crate::costly::{Connection, Costly, TABLE, request};
 
 /// Seeds whose requests once took the longest, or the most memory.
 const LONGEST: [u64; 2] = [2687, 2860];
 /// New seeds in each run, times `STATOR_CASES`.
 const NEW: u64 = 4;
 /// Threads that give way to all others.
-const APART: [&str; 2] = ["apart", "log-prepare"];
+const APART: [&str; 3] = ["apart", "log-prepare", "fjall:worker"];
 /// The most memory that one request may take. A batch is 16 MiB, as JSON, as items, as commands and in the log.
 const MEMORY_MIB: u64 = 512;
+
+/// A seed with a longer time is measured again, twice at most, and its least times count: the machine has pauses of its own.
+const DOUBTFUL: Duration = Duration::from_millis(40);
+
+/// What a request took.
+#[derive(Clone, Copy)]
+struct Taken {
+    /// CPU time of the busiest thread that small requests need.
+    thread: Duration,
+    /// The longest that another client's large request took meanwhile.
+    others_wait: Duration,
+    mib: u64,
+}
 
 #[tokio::test]
 async fn requests_at_the_edges_take_little() {
     let site = Site::new();
     let node = site.start().await;
     make_table(&client(&node), TABLE, KeyAttribute::new("pk", 'S'), None).await;
-    let mut connection = Connection::new(node.address());
-    // Of each kind of request.
-    let mut taken: BTreeMap<&str, (Duration, Duration, u64, String)> = BTreeMap::new();
-    let seeds = LONGEST.into_iter().chain(1000..1000 + run::cases(NEW));
-    for seed in seeds {
-        let costly = Costly::new(seed, "one", "one");
-        let requests = [
-            ("put", costly.put()),
-            ("update", costly.update()),
-            ("scan", costly.scan()),
-            ("delete", costly.delete()),
-            ("batch", costly.batch()),
-        ];
-        for (name, request) in requests {
-            let effort = Effort::of(node.process());
-            let status = connection.ask(&request);
-            let longest = effort.longest(|thread| !APART.contains(&thread));
-            let apart = effort.longest(|thread| APART.contains(&thread));
-            let mib = effort.memory() >> 10;
-            assert!(mib <= MEMORY_MIB, "{name} of seed {seed} took {mib} MiB");
-            let most = taken.entry(name).or_default();
-            *most = most.clone().max((longest, apart, mib, format!("{seed}:{status}")));
+    let mut connections = [(); 2].map(|()| Connection::new(node.address()));
+    let mut all: BTreeMap<&str, Vec<(Taken, u64)>> = BTreeMap::new();
+    let mut repeated = 0;
+    for seed in LONGEST.into_iter().chain(1000..1000 + run::cases(NEW)) {
+        let (names, requests): (Vec<_>, Vec<_>) = requests(seed).into_iter().unzip();
+        let mut least = measure(node.process(), &mut connections, &requests);
+        for _ in 1..run::cases(1).min(3) {
+            if least.iter().any(|it| it.thread.max(it.others_wait) > DOUBTFUL) {
+                repeated += 1;
+                let again = measure(node.process(), &mut connections, &requests);
+                for (least, again) in least.iter_mut().zip(again) {
+                    least.thread = least.thread.min(again.thread);
+                    least.others_wait = least.others_wait.min(again.others_wait);
+                }
+            }
+        }
+        for (name, taken) in names.into_iter().zip(least) {
+            assert!(taken.mib <= MEMORY_MIB, "{name} of seed {seed} took {} MiB", taken.mib);
+            all.entry(name).or_default().push((taken, seed));
         }
     }
-    let ms = |took: &Duration| format!("{:.1}", took.as_secs_f64() * 1e3);
-    for (name, (longest, apart, mib, seed)) in &taken {
-        println!("{name}: {mib} MiB");
-        let figures: [(&str, &dyn std::fmt::Display); 4] = [
-            ("request", name),
-            ("thread_ms", &ms(longest)),
-            ("apart_ms", &ms(apart)),
-            ("seed", seed),
-        ];
+    println!("seeds were measured again {repeated} times");
+    for (name, all) in &all {
+        let longest =
+            |of: fn(&Taken) -> Duration| all.iter().map(|(it, seed)| (of(it), seed)).max();
+        let (thread, others_wait) = (longest(|it| it.thread), longest(|it| it.others_wait));
+        let mib = all.iter().map(|(it, seed)| (it.mib, seed)).max();
+        println!("{name}, each with its seed: {thread:?}, {others_wait:?}, MiB {mib:?}");
+        let [thread, others_wait] =
+            [thread, others_wait].map(|it| it.map_or(0, |(it, _)| it.as_millis()));
+        let figures: [(&str, &dyn std::fmt::Display); 3] =
+            [("request", name), ("thread_ms", &thread), ("others_wait_ms", &others_wait)];
         run::evidence("longest", &figures);
     }
+}
+
+fn requests(seed: u64) -> Vec<(&'static str, Vec<u8>)> {
+    let costly = Costly::new(seed, "one", "one");
+    let mut requests = vec![
+        ("put", costly.put()),
+        ("update", costly.update()),
+        ("scan", costly.scan()),
+        ("delete", costly.delete()),
+        ("batch", costly.batch()),
+        ("transaction", costly.transaction()),
+    ];
+    // It is the same for all seeds.
+    requests.extend((seed == LONGEST[0]).then(|| ("too-large", costly.too_large())));
+    requests
+}
+
+/// Sends the requests alone, and then once more beside those of the other client.
+fn measure(process: u32, [own, other]: &mut [Connection; 2], requests: &[Vec<u8>]) -> Vec<Taken> {
+    let alone = |request: &Vec<u8>| {
+        let effort = Effort::of(process);
+        own.ask(request);
+        let thread = effort.longest(|name| !APART.contains(&name));
+        Taken { thread, others_wait: Duration::ZERO, mib: effort.memory() >> 10 }
+    };
+    let mut all: Vec<Taken> = requests.iter().map(alone).collect();
+    for (request, taken) in requests.iter().zip(&mut all) {
+        taken.others_wait = thread::scope(|scope| {
+            let asked = scope.spawn(|| own.ask(request));
+            longest_wait(other, || asked.is_finished())
+        });
+    }
+    all
+}
+
+/// Sends requests that are large and cost nothing, until something has ended. Returns the longest time that one took.
+fn longest_wait(connection: &mut Connection, has_ended: impl Fn() -> bool) -> Duration {
+    let large = request("other", "ListTables", &format!("{{{}}}", " ".repeat(130 << 10)));
+    let mut longest = Duration::ZERO;
+    while !has_ended() {
+        let sent = Instant::now();
+        assert_eq!(connection.ask(&large), "200");
+        longest = longest.max(sent.elapsed());
+        // Paces the requests: else they would take half of all turns.
+        thread::park_timeout(Duration::from_millis(2));
+    }
+    longest
 }
