@@ -136,6 +136,19 @@ impl FjallEngine {
         })
     }
 
+    /// Drops tablets as [`Engine::drop_tablets`] drops those that hold much: their keyspaces are flushed, whatever they hold.
+    ///
+    /// # Errors
+    /// If a write failed or the store is poisoned.
+    pub fn drop_with_flush(&self, tablets: &[TabletId]) -> Result<()> {
+        tablets.iter().try_for_each(|&tablet| check_tablet(tablet))?;
+        self.check_poison()?;
+        for (keyspace, tablets) in reclaim::by_keyspace(tablets) {
+            reclaim::drop_in(self, keyspace, &tablets)?;
+        }
+        Ok(())
+    }
+
     /// A snapshot through the gate.
     fn view(&self) -> view::View {
         let _gate = self.gate.enter();

@@ -89,10 +89,7 @@ pub(super) fn drop_tablets(engine: &FjallEngine, tablets: &[TabletId]) -> Result
             None => large.push(tablet),
         }
     }
-    for (keyspace, tablets) in by_keyspace(&large) {
-        drop_in(engine, keyspace, &tablets)?;
-    }
-    Ok(())
+    engine.drop_with_flush(&large)
 }
 
 /// What deletes all of a tablet; `None` if it holds much, has tables of its own, or a commit to its keyspace would wait.
@@ -126,7 +123,7 @@ pub(super) fn reclaim(engine: &FjallEngine) -> Result<usize> {
     Ok(engine.dropped.all().len())
 }
 
-fn by_keyspace(tablets: &[TabletId]) -> BTreeMap<u8, BTreeSet<u64>> {
+pub(super) fn by_keyspace(tablets: &[TabletId]) -> BTreeMap<u8, BTreeSet<u64>> {
     let mut sorted: BTreeMap<u8, BTreeSet<u64>> = BTreeMap::new();
     for tablet in tablets {
         sorted.entry(tablet.keyspace).or_default().insert(tablet.prefix);
@@ -134,7 +131,7 @@ fn by_keyspace(tablets: &[TabletId]) -> BTreeMap<u8, BTreeSet<u64>> {
     sorted
 }
 
-fn drop_in(engine: &FjallEngine, id: u8, prefixes: &BTreeSet<u64>) -> Result<()> {
+pub(super) fn drop_in(engine: &FjallEngine, id: u8, prefixes: &BTreeSet<u64>) -> Result<()> {
     let keyspace = engine.keyspace(id)?;
     flush(engine, keyspace)?;
     settle(engine, keyspace)?;

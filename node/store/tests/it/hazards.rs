@@ -124,11 +124,11 @@ fn a_dropped_tablet_does_not_hold_journals() {
         journals() > 100 * MIB
     });
     assert!(held, "keyspaces 0 and 2 hold the first journal");
-    engine.drop_tablet(tablet(0, 1)).unwrap();
+    engine.drop_with_flush(&[tablet(0, 1)]).unwrap();
     // What is dropped here does not exist: this flushes the keyspaces. Journals go in a worker, some time
     // after a flush has ended.
     let gone = (0..1_000).any(|_| {
-        engine.drop_tablets(&[tablet(1, 9), tablet(2, 9)]).unwrap();
+        engine.drop_with_flush(&[tablet(1, 9), tablet(2, 9)]).unwrap();
         journals() < 100 * MIB
     });
     assert!(gone, "{} MiB of journals", journals() / MIB);
@@ -172,7 +172,7 @@ fn a_sealed_journal_that_is_gone_or_ends_early_is_named() {
     drop(engine);
     let engine = FjallEngine::open(whole.path(), Options::default()).unwrap();
     let gone = (0..20).any(|_| {
-        engine.drop_tablets(&[tablet(0, 9), tablet(1, 1)]).unwrap();
+        engine.drop_with_flush(&[tablet(0, 9), tablet(1, 1)]).unwrap();
         !journal.exists()
     });
     assert!(gone, "it is not needed any more");
@@ -188,7 +188,7 @@ fn a_sealed_journal_that_is_gone_or_ends_early_is_named() {
 fn a_store_without_its_journal_is_refused_because_fjall_would_show_nothing() {
     let (dir, engine) = tiny_store();
     put(&engine, tablet(0, 1), b"key", b"value");
-    engine.drop_tablets(&[tablet(0, 9)]).unwrap();
+    engine.drop_with_flush(&[tablet(0, 9)]).unwrap();
     drop(engine);
     fs::remove_file(dir.path().join("0.jnl")).unwrap();
     let error = FjallEngine::open(dir.path(), Options::default()).map(drop).unwrap_err();

@@ -216,7 +216,7 @@ fn an_unfinished_first_start_is_begun_anew() {
 fn tables_without_a_format_are_not_removed() {
     let (dir, engine) = tiny_store();
     put(&engine, HERE, b"key", &[1; 100]);
-    engine.drop_tablet(tablet(5, 2)).unwrap();
+    engine.drop_with_flush(&[tablet(5, 2)]).unwrap();
     drop(engine);
     fs::remove_file(dir.path().join("format")).unwrap();
     fs::remove_file(dir.path().join("0.jnl")).unwrap();
@@ -229,7 +229,7 @@ fn with_a_table() -> (TempDir, PathBuf) {
     for number in 0u8..100 {
         put(&engine, HERE, &[number], &[number; 200]);
     }
-    engine.drop_tablet(tablet(5, 2)).unwrap();
+    engine.drop_with_flush(&[tablet(5, 2)]).unwrap();
     let whole = image(dir.path());
     let keyspaces = fs::read_dir(whole.path().join("keyspaces")).unwrap();
     // In keyspace 0 are the names of the others.

@@ -63,10 +63,10 @@ fn a_dropped_tablet_gives_its_space_back_and_its_siblings_do_not_notice() {
     let (dir, engine) = store(options());
     let [kept, dropped, beside] = [tablet(2, 1), tablet(2, 2), tablet(3, 1)];
     fill(&engine, &[kept], 4_000);
-    engine.drop_tablet(tablet(2, 99)).unwrap();
+    engine.drop_with_flush(&[tablet(2, 99)]).unwrap();
     fill(&engine, &[dropped, beside], 20_000);
     // Dropping what is not there only flushes.
-    engine.drop_tablets(&[tablet(2, 99), tablet(3, 99)]).unwrap();
+    engine.drop_with_flush(&[tablet(2, 99), tablet(3, 99)]).unwrap();
     let before = tables(&engine);
     let view = engine.snapshot().unwrap();
     engine.drop_tablet(dropped).unwrap();
@@ -85,7 +85,7 @@ fn a_dropped_tablet_gives_its_space_back_and_its_siblings_do_not_notice() {
     assert_eq!(contents(&*view, dropped).len(), 20_000);
     assert!(on_disk(dir.path()) > before - MIB);
     drop(view);
-    engine.drop_tablet(tablet(2, 99)).unwrap();
+    engine.drop_with_flush(&[tablet(2, 99)]).unwrap();
     let left = on_disk(dir.path());
     assert!(left < before - 19_000 * KIB, "{} KiB left", left / KIB);
     engine.drop_tablet(beside).unwrap();
@@ -176,7 +176,7 @@ mod measure {
         let [kept, dropped] = [tablet(2, 1), tablet(2, 2)];
         let start = now();
         fill(&engine, &[kept, dropped], items);
-        engine.drop_tablet(tablet(2, 99)).unwrap();
+        engine.drop_with_flush(&[tablet(2, 99)]).unwrap();
         println!("filled in {:?}", start.elapsed());
         let before = tables(&engine);
         let freed = || {

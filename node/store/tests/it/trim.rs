@@ -95,7 +95,7 @@ fn flushed() -> (TempDir, FjallEngine, Log) {
     let mut log = Log::new(1);
     log.grow(&engine, 60_000, 1_000);
     // Flushes what there is.
-    engine.drop_tablet(tablet(2, 99)).unwrap();
+    engine.drop_with_flush(&[tablet(2, 99)]).unwrap();
     (dir, engine, log)
 }
 

@@ -45,7 +45,7 @@ fn the_newest_number_in_the_tables_of_a_keyspace_is_read_without_fjall() {
         let mut batch = Batch::new();
         batch.put(tablet(keyspace), b"key", &b"value"[..]);
         engine.commit(batch).unwrap();
-        engine.drop_tablets(&[TabletId { keyspace, prefix: 2 << 32 }]).unwrap();
+        engine.drop_with_flush(&[TabletId { keyspace, prefix: 2 << 32 }]).unwrap();
     }
     let mut found = 0;
     for keyspace in engine.keyspaces.iter() {
