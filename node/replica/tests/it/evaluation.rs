@@ -232,7 +232,7 @@ fn large_writes_of_one_table_leave_room_in_the_log_to_another() {
         false => ("two", "one"),
     };
     let large = "x".repeat(390_000);
-    let answers: Vec<_> = (0..12).map(|at| rig.put_on(busy, &at.to_string(), &large)).collect();
+    let answers: Vec<_> = (0..10).map(|at| rig.put_on(busy, &at.to_string(), &large)).collect();
     let small = rig.put_on(other, "k", "small");
     rig.flush();
     assert!(rig.core.has_more());

@@ -55,18 +55,23 @@ fn an_index_takes_a_backlog_of_many_partitions_at_once() {
             && trio.members.iter().all(|it| it.knows("indexed"))
     });
     let (at, handle) = leader(&trio);
-    let mut slots: Vec<Slot<Result<(), NotDone>>> = Vec::new();
-    for source in 100..110 {
-        let feed = backlog(&trio, source, 115);
-        let found = feed::prefetch_feed(&*trio.members[at].engine, &handle, &feed).unwrap();
-        let (slot, responder) = slot();
-        let partition = handle.partition();
-        let request = FeedRequest { partition, feed, found, responder };
-        trio.members[at].core.step(Event::Feed(request));
-        slots.push(slot);
+    let mut sources: Vec<u64> = (100..110).collect();
+    // Those that have waited behind more than the leader remembers read the store again.
+    for _ in 0..2 {
+        let mut slots: Vec<Slot<Result<(), NotDone>>> = Vec::new();
+        for &source in &sources {
+            let feed = backlog(&trio, source, 115);
+            let found = feed::prefetch_feed(&*trio.members[at].engine, &handle, &feed).unwrap();
+            let (slot, responder) = slot();
+            let partition = handle.partition();
+            let request = FeedRequest { partition, feed, found, responder };
+            trio.members[at].core.step(Event::Feed(request));
+            slots.push(slot);
+        }
+        trio.run();
+        let mut answers = slots.iter().map(|slot| slot.lock().unwrap().expect("it is answered"));
+        sources.retain(|_| answers.next() == Some(Err(NotDone::PrefetchTooOld)));
     }
-    trio.run();
-    assert!(slots.iter().all(|slot| *slot.lock().unwrap() == Some(Ok(()))));
     let entries = handle.statistics().0;
     assert_eq!(entries, 10 * 115);
 }
