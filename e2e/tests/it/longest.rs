@@ -16,9 +16,10 @@ use tokio::time::Instant;
 use crate::costly::{Connection, Costly, TABLE, request};
 
 /// Seeds whose requests once took the longest, or the most memory.
-const LONGEST: [u64; 2] = [2687, 2860];
-/// New seeds in each run, times `STATOR_CASES`.
-const NEW: u64 = 4;
+const LONGEST: [u64; 5] = [2687, 2860, 1173, 1191, 1443];
+/// Further seeds, times `STATOR_CASES`. They begin at `STATOR_SEED`, or here.
+const NEW: u64 = 1;
+const FIRST: u64 = 1000;
 /// Threads that give way to all others.
 const APART: [&str; 3] = ["apart", "log-prepare", "fjall:worker"];
 /// The most memory that one request may take. A batch is 16 MiB, as JSON, as items, as commands and in the log.
@@ -45,7 +46,8 @@ async fn requests_at_the_edges_take_little() {
     let mut connections = [(); 2].map(|()| Connection::new(node.address()));
     let mut all: BTreeMap<&str, Vec<(Taken, u64)>> = BTreeMap::new();
     let mut repeated = 0;
-    for seed in LONGEST.into_iter().chain(1000..1000 + run::cases(NEW)) {
+    let first = std::env::var("STATOR_SEED").map_or(FIRST, |it| it.parse().expect("a number"));
+    for seed in LONGEST.into_iter().chain(first..first + run::cases(NEW)) {
         let (names, requests): (Vec<_>, Vec<_>) = requests(seed).into_iter().unzip();
         let mut least = measure(node.process(), &mut connections, &requests);
         for _ in 1..run::cases(1).min(3) {
