@@ -13,7 +13,7 @@
 
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};
-use stator_model::UnixMillis;
+use stator_model::{UnixMillis, pause};
 
 pub use self::signer::Signer;
 use self::stamp::Stamp;
@@ -340,10 +340,18 @@ impl<'a> Claim<'a> {
 #[derive(Clone, Copy, Debug)]
 pub struct BodyHash([u8; 32]);
 
+/// So many bytes of a body are hashed without a pause.
+const HASHED_AT_ONCE: usize = 64 * 1024;
+
 impl BodyHash {
     /// The hash of a body as it came, before any content encoding is undone.
     pub fn of(body: &[u8]) -> Self {
-        Self(Sha256::digest(body).into())
+        let mut hash = Sha256::new();
+        for piece in body.chunks(HASHED_AT_ONCE) {
+            hash.update(piece);
+            pause::point();
+        }
+        Self(hash.finalize().into())
     }
 }
 
