@@ -2,6 +2,7 @@
 
 use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use hyper::{Method, StatusCode};
 use stator_access::{Caller, Origin};
@@ -29,6 +30,9 @@ use crate::{clock, random};
 
 /// Room for the reply to a small item, so that writing it does not grow the buffer.
 const REPLY_BYTES: usize = 2048;
+/// How long a request waits for the answer that there is no room for its body. Else a client that tries again at once would keep the
+/// node busy with new connections, and with bytes that it throws away.
+const REFUSAL_DELAY: Duration = Duration::from_millis(20);
 /// Where tests have all items deleted, as on the admin port.
 const RESET: &str = "/v1/items";
 
@@ -107,7 +111,12 @@ impl<S: Service> Edge<S> {
                 return Err(refuse(error));
             }
         };
-        let body = body.read(&self.limits, hold).await.map_err(refuse_body)?;
+        let body = body.read(&self.limits, hold).await;
+        if let Err(BodyError::Busy) = body {
+            hold.release();
+            Box::pin(tokio::time::sleep(REFUSAL_DELAY)).await;
+        }
+        let body = body.map_err(refuse_body)?;
         let caller = match claim {
             Some(claim) => {
                 let hash = self.compute(client, &body, BodyHash::of).await.map_err(refuse)?;

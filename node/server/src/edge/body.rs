@@ -14,10 +14,8 @@ use super::budget::Hold;
 use super::chunks::{Chunks, LINE_BYTES};
 use super::head::{Field, Head, Length};
 use super::limits::Limits;
-use super::socket::{Socket, Transfer};
+use super::socket::{PIECE_BYTES, Socket, Transfer};
 
-/// How much is read or inflated at a time, hence by how much the limit may be missed.
-const PIECE_BYTES: usize = 64 * 1024;
 /// Chunks may take so many times the limit on the wire. Those of one byte take six.
 const CHUNKED_TIMES: u64 = 8;
 
@@ -207,12 +205,11 @@ impl<'a, 's> Incoming<'a, 's> {
         room: &'r mut [u8],
         transfer: &mut Transfer,
     ) -> Result<&'r [u8], BodyError> {
-        if transfer.bytes > PIECE_BYTES as u64 {
-            // Small requests go first: those that wait for this core, and those on sockets that no other thread watches.
-            std::thread::yield_now();
-            tokio::task::yield_now().await;
-        }
-        let count = self.socket.read(room, transfer.deadline()).await.map_err(failure)?;
+        let count = match transfer.bytes > PIECE_BYTES as u64 {
+            true => self.socket.read_on(room, transfer.deadline()).await,
+            false => self.socket.read(room, transfer.deadline()).await,
+        };
+        let count = count.map_err(failure)?;
         transfer.bytes += count as u64;
         room.get(..count).filter(|piece| !piece.is_empty()).ok_or(BodyError::Incomplete)
     }

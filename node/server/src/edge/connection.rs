@@ -111,7 +111,7 @@ impl<S: Service> Connection<'_, S> {
         let end = self.answer_all().await?;
         self.socket.finish().await?;
         if let End::Interrupted = end {
-            self.socket.linger(&mut self.input).await;
+            self.socket.linger().await;
         }
         Ok(())
     }

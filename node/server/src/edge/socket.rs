@@ -15,6 +15,9 @@ use super::limits::Limits;
 use crate::clock;
 use crate::metrics::Metrics;
 
+/// How much of something long is read at a time.
+pub(super) const PIECE_BYTES: usize = 64 * 1024;
+
 /// TCP, or TLS on it.
 pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
@@ -76,6 +79,18 @@ impl Socket {
         poll_fn(|cx| self.poll_read(cx, room, deadline)).await
     }
 
+    /// Reads on in something long. Small requests go first: those that wait for this core, and those on sockets that no other thread
+    /// watches.
+    pub(super) async fn read_on(
+        &mut self,
+        room: &mut [u8],
+        deadline: Instant,
+    ) -> io::Result<usize> {
+        std::thread::yield_now();
+        tokio::task::yield_now().await;
+        self.read(room, deadline).await
+    }
+
     /// Writes both parts, with one call if the client takes them. Else it has to take them fast enough, and without a long pause.
     pub(super) async fn write(&mut self, head: &[u8], body: &[u8]) -> io::Result<()> {
         let mut rest = head.chain(body);
@@ -120,11 +135,12 @@ impl Socket {
 
     /// Reads and forgets what the client still sends, for a moment. Else the kernel would answer it with a reset, which may
     /// destroy the reply before the client has seen it.
-    pub(super) async fn linger(&mut self, room: &mut [u8]) {
+    pub(super) async fn linger(&mut self) {
+        let mut room = vec![0; PIECE_BYTES];
         let deadline = clock::monotonic() + self.limits.linger_time;
         let mut left = Some(self.limits.linger_bytes);
         while let Some(allowed) = left
-            && let Ok(count @ 1..) = self.read(room, deadline).await
+            && let Ok(count @ 1..) = self.read_on(&mut room, deadline).await
         {
             left = allowed.checked_sub(count);
         }
