@@ -9,11 +9,12 @@
 //! directory, which has those of the frames. The directory comes first, so that one request reads it, and all of a small object.
 //! Directory and frames are each compressed by zstd, and then encrypted. A frame holds [records](Record), each behind its length.
 
+use std::io::Write as _;
 use std::ops::Range;
 
 use bytes::{Buf, BufMut, Bytes};
 use prost::Message;
-use stator_model::{KeyRange, Timestamp};
+use stator_model::{KeyRange, Timestamp, pause};
 
 use crate::Error;
 use crate::keys::Cipher;
@@ -26,6 +27,8 @@ const HEAD_BYTES: usize = 14;
 const SEAL_BYTES: usize = 48;
 /// The most bytes of a directory or a frame, compressed or not.
 const LONGEST: usize = 64 << 20;
+/// So many bytes are compressed without a pause: one block of zstd.
+const COMPRESSED_AT_ONCE: usize = 128 << 10;
 /// The number under which the directory is encrypted. Frames have their places.
 const DIRECTORY: u64 = u64::MAX;
 /// The fastest level of zstd.
@@ -128,6 +131,7 @@ impl Draft {
         let before = self.open.len();
         record.append(&mut self.open);
         self.bytes += self.open.len() - before;
+        pause::point();
         if self.open.len() >= self.frame_bytes {
             self.end_frame();
         }
@@ -149,9 +153,12 @@ impl Draft {
 
     /// The bytes of the object.
     pub(crate) fn finish(self, sealing: Option<(Seal, Cipher)>) -> Bytes {
-        let seal = |number, bytes| match &sealing {
-            Some((_, cipher)) => cipher.seal(number, bytes),
-            None => bytes,
+        let seal = |number, bytes| {
+            pause::point();
+            match &sealing {
+                Some((_, cipher)) => cipher.seal(number, bytes),
+                None => bytes,
+            }
         };
         let frames: Vec<_> = (0..).zip(self.frames).map(|(at, frame)| seal(at, frame)).collect();
         let frame = |it: &Vec<u8>| Frame { bytes: count(it.len()), checksum: crc32c::crc32c(it) };
@@ -176,7 +183,10 @@ impl Draft {
         bytes.extend([VERSION, u8::from(sealing.is_some())]);
         bytes.put_u32(count(directory.len()));
         bytes.put_u32(crc32c::crc32c_append(crc32c::crc32c(&bytes), &rest));
-        std::iter::once(&rest).chain(&frames).for_each(|more| bytes.extend_from_slice(more));
+        for more in std::iter::once(&rest).chain(&frames) {
+            pause::point();
+            bytes.extend_from_slice(more);
+        }
         bytes.into()
     }
 }
@@ -186,7 +196,18 @@ fn count(length: usize) -> u32 {
 }
 
 fn compress(bytes: &[u8]) -> Vec<u8> {
-    let mut compressed = zstd::bulk::compress(bytes, LEVEL).expect("anything can be compressed");
+    let in_pieces = || {
+        let room = Vec::with_capacity(zstd::zstd_safe::compress_bound(bytes.len()));
+        let mut encoder = zstd::Encoder::new(room, LEVEL)?;
+        // IMPORTANT: readers need the length that this puts into the frame.
+        encoder.set_pledged_src_size(Some(bytes.len() as u64))?;
+        for piece in bytes.chunks(COMPRESSED_AT_ONCE) {
+            pause::point();
+            encoder.write_all(piece)?;
+        }
+        encoder.finish()
+    };
+    let mut compressed = in_pieces().expect("anything can be compressed");
     compressed.shrink_to_fit();
     compressed
 }

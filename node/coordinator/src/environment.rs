@@ -68,6 +68,8 @@ pub trait Environment: Send + Sync + 'static {
     fn step(&self) -> impl Future<Output = ()> + Send {
         std::future::ready(())
     }
+    /// Whether requests need most of the node's time, so that work which can wait should take little.
+    fn is_busy(&self) -> bool;
     /// Reads much of the store, on a thread that no request needs. `None` if the node ends first.
     fn read_apart<T: Send + 'static>(
         &self,

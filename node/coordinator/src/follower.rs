@@ -45,7 +45,7 @@ pub(crate) trait Follower: Sync {
     /// What comes after a position, and the position after that; `None` if there is nothing new.
     fn read(
         &self,
-        engine: &dyn Engine,
+        here: &impl Environment,
         handle: &ReplicaHandle,
         about: &Self::About,
         position: &Self::Position,
@@ -88,7 +88,7 @@ where
     {
         // Before the look: whatever is applied after it wakes this.
         let applied = handle.applied();
-        let next = follower.read(here.engine(), handle, &about, &position);
+        let next = follower.read(here, handle, &about, &position);
         let Some(next) = here.readable(handle.partition(), what, next) else { return };
         let is_quiet = next.is_none();
         if let Some((batch, after)) = next {

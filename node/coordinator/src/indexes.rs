@@ -8,7 +8,7 @@ use stator_catalog::PartitionDescription;
 use stator_model::{Access, GlobalIndex, KeyRange, NodeId, TableDescription, TableId, Timestamp};
 use stator_operation::CapacityUnits;
 use stator_operation::feed::{Delivery, Feed, Taken};
-use stator_replica::feed::{self, FeedRequest, IndexProgress};
+use stator_replica::feed::{self, FeedRequest, IndexProgress, Portion};
 use stator_replica::{Event, NotDone, Published, ReplicaHandle, Upkeep};
 use stator_route::Leaders as _;
 use stator_store::Engine;
@@ -21,6 +21,8 @@ use crate::{DEADLINE, Environment, Known, Noted, loads, throughput};
 
 /// How long a child waits for a newer catalog before it looks again anyway.
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
+/// How long a busy node collects changes for the next feed: each feed takes an entry and a sync, however little it has.
+const BUSY_PAUSE: Duration = Duration::from_millis(3);
 
 /// The partitions that are led here, with each index that they feed.
 pub fn to_feed(picture: &Published) -> Vec<(Arc<ReplicaHandle>, TableId)> {
@@ -102,22 +104,27 @@ impl Follower for Feeding {
 
     fn read(
         &self,
-        engine: &dyn Engine,
+        here: &impl Environment,
         handle: &ReplicaHandle,
         (table, index): &Self::About,
         progress: &IndexProgress,
     ) -> stator_store::Result<Option<(Feed, IndexProgress)>> {
-        feed::next(engine, handle, (table, index), progress, self.at_once)
+        let portion = Portion { most: self.at_once, is_small: here.is_busy() };
+        feed::next(here.engine(), handle, (table, index), progress, portion)
     }
 
     async fn hand_out(&self, here: &impl Environment, handle: &ReplicaHandle, feed: Feed) -> bool {
         let oldest = feed.changes.iter().find_map(|change| change.at);
+        let has_room = feed.changes.len() < self.at_once;
         if !may_feed(here, handle).await || !deliver(here, handle, feed).await {
             return false;
         }
         if let Some(oldest) = oldest {
             let after = here.wall().0.saturating_sub(oldest.millis().0);
             here.note(Noted::IndexFed(Duration::from_millis(after)));
+        }
+        if has_room && here.is_busy() {
+            here.sleep(BUSY_PAUSE).await;
         }
         true
     }

@@ -82,8 +82,25 @@ pub struct IndexProgress {
     pub next: Option<Bytes>,
 }
 
-/// The next feed for an index, with at most so many changes and as many items, and how far the index is fed after it. `None` if there is
-/// nothing new. A feed without changes need not be sent. Shows on the handle how far the index is.
+/// How much one feed has at most.
+#[derive(Clone, Copy, Debug)]
+pub struct Portion {
+    /// So many changes, and as many of the items that were there before the index.
+    pub most: usize,
+    /// The node is busy, so it has fewer of those items.
+    pub is_small: bool,
+}
+
+impl Portion {
+    /// The items of a feed with so many changes. Even a small portion grows with the changes, or else a table that grows quickly
+    /// would outrun its index.
+    fn items(self, changes: usize) -> usize {
+        if self.is_small { (changes / 2).max(self.most / 32).max(1) } else { self.most }
+    }
+}
+
+/// The next feed for an index, and how far the index is fed after it. `None` if there is nothing new. A feed without changes need not
+/// be sent. Shows on the handle how far the index is.
 ///
 /// # Errors
 /// If the store fails, or holds what it should not.
@@ -92,7 +109,7 @@ pub fn next(
     handle: &ReplicaHandle,
     (table, index): (&TableDescription, &GlobalIndex),
     progress: &IndexProgress,
-    most: usize,
+    portion: Portion,
 ) -> Result<Option<(Feed, IndexProgress)>, Error> {
     let view = engine.snapshot()?;
     let (partition, tablet) = (handle.partition(), handle.tablet());
@@ -122,7 +139,7 @@ pub fn next(
         add(&mut feed.changes, (table, index), at, &ChangeRecord::decode(&value)?);
         let added: usize = feed.changes.iter().skip(before).map(EntryChange::bytes).sum();
         (count, bytes) = (count + 1, bytes + added.max(value.len()));
-        if count >= most || bytes >= BYTES {
+        if count >= portion.most || bytes >= BYTES {
             feed.until = at;
             show(waits_since);
             return Ok(Some((feed, IndexProgress { until: at, ..progress.clone() })));
@@ -132,7 +149,7 @@ pub fn next(
     // IMPORTANT: an item is fed as it is after all that was fed of it, in one view of the store.
     let next = match &progress.next {
         Some(from) => {
-            let room = (most, BYTES - bytes);
+            let room = (portion.items(count), BYTES - bytes);
             add_items(&mut feed.changes, (table, index), (&*view, tablet, &state), from, room)?
         }
         None => None,
@@ -358,4 +375,17 @@ pub fn prefetch_feed(
 /// Where a partition of an index notes up to when it has applied the source of a feed.
 pub(crate) fn source_key(partition: PartitionId, feed: &Feed) -> Vec<u8> {
     keys::cursor_key(partition, &feed.source.get().to_be_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_small_portion_has_some_items_and_more_with_more_changes() {
+        let items = |most, is_small, changes| Portion { most, is_small }.items(changes);
+        assert_eq!([0, 17, 100].map(|changes| items(256, true, changes)), [8, 8, 50]);
+        assert_eq!(items(3, true, 0), 1);
+        assert_eq!(items(256, false, 100), 256);
+    }
 }

@@ -10,7 +10,7 @@ use std::ops::{Bound, Range};
 use bytes::Bytes;
 use stator_model::{
     DescriptionVersion, LogIndex, PartitionId, Shard, StreamView, TableDescription, TabletId,
-    Timestamp, UnixMillis, planted,
+    Timestamp, UnixMillis, pause, planted,
 };
 use stator_operation::Recording;
 use stator_store::keys::KeyKind;
@@ -108,7 +108,8 @@ impl<'a> Look<'a> {
         let from = keys::change_key(partition, self.handle.trimmed());
         let end = keys::change_key(partition, until);
         let records = self.view.scan(tablet, Bound::Included(&from), Bound::Included(&end));
-        let keys = records.take(most).map(|record| record.map(|(key, _)| key));
+        let records = records.take(most).inspect(|_| pause::point());
+        let keys = records.map(|record| record.map(|(key, _)| key));
         let found: Vec<Bytes> = keys.collect::<Result<_, _>>()?;
         self.handle.set_trimmed(match found.first() {
             Some(first) => keys::timestamp_in(first)?,
@@ -291,6 +292,7 @@ pub fn unshown(
     let (mut effects, mut last, mut looked_at, mut written) = (Vec::new(), None, 0, 0);
     let (first, end) = (keys::change_key(partition, from), keys::change_key(partition, until));
     for record in look.view.scan(tablet, Bound::Excluded(&first), Bound::Included(&end)) {
+        pause::point();
         let (key, value) = record?;
         let at = keys::timestamp_in(&key)?;
         let shown = match view_at(at) {

@@ -9,6 +9,7 @@
 
 mod answer;
 mod ask;
+mod busy;
 mod by_itself;
 mod call_message;
 pub mod data_dir;
@@ -44,6 +45,7 @@ use stator_replica::{Event, Forming, STALENESS, StartError};
 use stator_store::Engine;
 
 use self::ask::Others;
+use self::busy::Busy;
 use self::by_itself::Background;
 use self::data_dir::DataDir;
 use self::disk::{Disk, SEGMENT_BYTES};
@@ -113,6 +115,7 @@ pub struct Node {
     engine: Arc<dyn Engine>,
     service: ServiceInfo,
     owners: Owners,
+    busy: Arc<Busy>,
     space: Arc<Space>,
     forecast: Mutex<Forecast>,
     metrics: ReplicaMetrics,
@@ -272,6 +275,7 @@ impl Node {
             engine,
             service,
             owners: Owners::default(),
+            busy: Arc::new(Busy::new()),
             space,
             forecast,
             metrics: metrics.replica.clone(),

@@ -289,6 +289,10 @@ impl Environment for Surroundings {
         self.lock().random.secret()
     }
 
+    fn is_busy(&self) -> bool {
+        self.id.get().is_multiple_of(2)
+    }
+
     fn first_partitions(&self) -> NonZeroU32 {
         let drawn = u32::try_from(self.lock().random.within(1, 3));
         drawn.ok().and_then(NonZeroU32::new).unwrap_or(NonZeroU32::MIN)

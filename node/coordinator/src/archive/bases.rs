@@ -105,6 +105,7 @@ async fn upload_base(
     let mut writer = opened.archive.base(archived, from.clone());
     let (mut last, mut backoff) = (Timestamp::ZERO, Backoff::default());
     loop {
+        let began = here.now();
         let part = base.look(|source| {
             // A split has taken the rest.
             if !source.range().holds(&from) {
@@ -119,6 +120,7 @@ async fn upload_base(
         });
         let Some(part) = part else { return Ok(false) };
         let Some((next, end, closed, at)) = part else { break };
+        let took = here.now().saturating_sub(began);
         here.step().await;
         let now = || Timestamp::before(agreed(here));
         let (closed, at) = if planted!(PartDatedLater) {
@@ -139,6 +141,10 @@ async fn upload_base(
         last = at;
         let Some(next) = next else { break };
         from = next;
+        // Idle time is what allows the thread to rest during the next part.
+        if here.is_busy() {
+            here.sleep(took).await;
+        }
     }
     // IMPORTANT: a base is of no use without the changes that were made while it was read.
     loop {

@@ -34,11 +34,16 @@ fn index_handle(rig: &Rig) -> Arc<ReplicaHandle> {
     Arc::clone(&rig.picture.as_ref().unwrap().replicas[&partition])
 }
 
+const fn portion(most: usize) -> feed::Portion {
+    feed::Portion { most, is_small: false }
+}
+
 /// What the index is to be fed after `after`.
 fn next(rig: &Rig, after: Timestamp) -> Option<Feed> {
     let (table, index) = (rig.table("tab"), index(rig));
     let progress = IndexProgress { until: after, next: None };
-    let next = feed::next(&*rig.engine, &rig.handle("tab"), (&table, &index), &progress, 100);
+    let next =
+        feed::next(&*rig.engine, &rig.handle("tab"), (&table, &index), &progress, portion(100));
     next.unwrap().map(|(feed, _)| feed)
 }
 
@@ -131,7 +136,8 @@ fn an_index_that_comes_later_gets_all_items_under_any_leader_and_with_writes_mea
         let progress =
             feed::index_progress(&*rig.engine, &base, &index(&rig)).unwrap().expect("noted");
         let (table, index) = (rig.table("tab"), index(&rig));
-        let next = feed::next(&*rig.engine, &base, (&table, &index), &progress, 2).unwrap();
+        let next =
+            feed::next(&*rig.engine, &base, (&table, &index), &progress, portion(2)).unwrap();
         let after = match next {
             Some((feed, after)) => {
                 let taken = send(&mut rig, feed);

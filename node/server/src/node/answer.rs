@@ -123,6 +123,9 @@ impl Answering {
     async fn answer(self: &Arc<Self>, from: NodeId, question: Question, bytes: Bytes) -> Bytes {
         // What has to wait for its turn has less time left.
         let came = clock::running();
+        if let Question::Write | Question::Read = question {
+            self.node.busy.serves();
+        }
         match question {
             Question::Write if bytes.len() > LARGE => {
                 let this = Arc::clone(self);

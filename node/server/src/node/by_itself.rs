@@ -1,7 +1,10 @@
 //! What a node does without being asked, wherever it leads.
 
+mod rests;
+
 use std::collections::{BTreeMap, HashMap};
-use std::sync::Arc;
+use std::rc::Rc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use std::{io, thread};
 
@@ -9,12 +12,15 @@ use stator_coordinator::{
     Environment as _, archive, expiry, indexes, regions, sidecars, splits, transactions, transfer,
     upkeep,
 };
-use stator_model::{PartitionId, TableId};
+use stator_model::{PartitionId, TableId, pause};
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
+use self::rests::Rests;
+use super::busy::Busy;
 use super::{Node, OwnStore};
+use crate::clock;
 
 /// How often to look for missing tasks if nothing has changed.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -109,11 +115,12 @@ impl Background {
     /// If the system has no thread to give.
     pub(super) fn start(node: &Arc<Node>) -> io::Result<Self> {
         let kept = Arc::clone(node);
-        let upkeep = spawn("upkeep", async move {
+        let upkeep = spawn("upkeep", &node.busy, async move {
             tokio::join!(upkeep::run(&*kept), transactions::upkeep::run(&*kept));
         })?;
-        let archive = spawn("archive", Arc::clone(node).archive())?;
-        Ok(Self(vec![upkeep, archive, spawn("transfer", Arc::clone(node).transfer())?]))
+        let archive = spawn("archive", &node.busy, Arc::clone(node).archive())?;
+        let transfer = spawn("transfer", &node.busy, Arc::clone(node).transfer())?;
+        Ok(Self(vec![upkeep, archive, transfer]))
     }
 
     /// Ends them, and waits for that.
@@ -125,20 +132,36 @@ impl Background {
     }
 }
 
-/// Runs work on a thread of its own, until what is returned first is dropped.
+/// Runs work on a thread of its own, until what is returned first is dropped. It takes [`Rests`] while the node is busy.
 fn spawn(
     name: &str,
+    busy: &Arc<Busy>,
     work: impl Future<Output = ()> + Send + 'static,
 ) -> io::Result<(oneshot::Sender<()>, thread::JoinHandle<()>)> {
-    let runtime = Builder::new_current_thread().enable_all().thread_name(name).build()?;
+    let rests = Arc::new(Mutex::new(Rests::default()));
+    let note = |what: fn(&mut Rests, Duration)| {
+        let rests = Arc::clone(&rests);
+        move || what(&mut rests.lock().unwrap_or_else(PoisonError::into_inner), clock::running())
+    };
+    let mut builder = Builder::new_current_thread();
+    builder.on_thread_park(note(Rests::idles)).on_thread_unpark(note(Rests::wakes));
+    let runtime = builder.enable_all().thread_name(name).build()?;
+    let busy = Arc::clone(busy);
+    let rest = move || {
+        let mut rests = rests.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(rest) = rests.due(clock::running(), || busy.is_busy()) {
+            thread::park_timeout(rest);
+        }
+    };
     let (stop, stopped) = oneshot::channel();
     let run = move || {
-        runtime.block_on(async {
+        let until_stopped = async {
             tokio::select! {
                 () = work => {}
                 _ = stopped => {}
             }
-        });
+        };
+        pause::allow(Rc::new(rest), || runtime.block_on(until_stopped));
         // A folder or a name server that hangs does not keep the node from ending.
         runtime.shutdown_background();
     };

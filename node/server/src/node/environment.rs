@@ -87,6 +87,10 @@ impl Environment for Node {
         self.picture.changed(limit)
     }
 
+    fn is_busy(&self) -> bool {
+        self.busy.is_busy()
+    }
+
     async fn read_apart<T: Send + 'static>(
         &self,
         read: impl FnOnce(&dyn Engine) -> T + Send + 'static,

@@ -14,7 +14,10 @@ use crate::edge::{Sent, Service};
 impl Service for Node {
     async fn call(&self, request: Request, sent: Sent<'_>) -> Result<Reply, ApiError> {
         let result = match request {
-            Request::Items(request) => items::answer(self, request, sent).await,
+            Request::Items(request) => {
+                self.busy.serves();
+                items::answer(self, request, sent).await
+            }
             Request::Stream(request) => Box::pin(items::stream(self, request, sent)).await,
             Request::CreateTable(_)
             | Request::DeleteTable(_)
