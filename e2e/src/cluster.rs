@@ -204,8 +204,23 @@ impl Cluster {
 
     /// Where clients reach the members.
     pub fn addresses(&self) -> Vec<SocketAddr> {
-        let address = |member: &Member| SocketAddr::from((member.address, CLIENT_PORT));
-        self.members.iter().map(address).collect()
+        (0..self.size()).map(|at| self.address(at)).collect()
+    }
+
+    /// Where clients reach a member.
+    ///
+    /// # Panics
+    /// If there is no such member.
+    pub fn address(&self, at: usize) -> SocketAddr {
+        (self.members.get(at).expect("the cluster has this member").address, CLIENT_PORT).into()
+    }
+
+    /// The id of a member's process.
+    ///
+    /// # Panics
+    /// If it does not run.
+    pub fn process(&mut self, at: usize) -> u32 {
+        self.running(at).process()
     }
 
     /// A client of each member, that sends every request exactly once.

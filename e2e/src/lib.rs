@@ -15,6 +15,7 @@ pub mod disk;
 #[cfg(target_os = "linux")]
 pub mod effort;
 pub mod encryption;
+pub mod majority;
 pub mod network;
 pub mod oracle;
 pub mod partitions;

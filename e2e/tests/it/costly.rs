@@ -2,11 +2,9 @@
 //!
 //! They are made before they are sent, so that sending takes little of this machine itself.
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{SocketAddr, TcpStream};
-
 use stator_e2e::random::Random;
 
+use crate::raw::request;
 use edges::Edge;
 
 #[path = "../../../node/fuzz/src/edges.rs"]
@@ -104,61 +102,4 @@ impl Costly {
 
 fn item(key: &str, edge: &Edge) -> String {
     format!("{{{key},{}", edge.item.trim_start_matches('{'))
-}
-
-/// A request as a client of this name sends it.
-pub(crate) fn request(client: &str, operation: &str, body: &str) -> Vec<u8> {
-    let credential = format!("Credential={client}/20261223/us-east-1/dynamodb/aws4_request");
-    let head = [
-        "POST / HTTP/1.1".to_owned(),
-        "host: localhost".to_owned(),
-        "content-type: application/x-amz-json-1.0".to_owned(),
-        format!("x-amz-target: DynamoDB_20120810.{operation}"),
-        "x-amz-date: 20261223T000000Z".to_owned(),
-        format!("authorization: AWS4-HMAC-SHA256 {credential}, SignedHeaders=host, Signature=0"),
-        format!("content-length: {}", body.len()),
-    ];
-    [head.join("\r\n").as_bytes(), b"\r\n\r\n", body.as_bytes()].concat()
-}
-
-/// A connection that sends such requests, one after the other.
-pub(crate) struct Connection {
-    stream: TcpStream,
-    answers: BufReader<TcpStream>,
-}
-
-impl Connection {
-    pub(crate) fn new(address: SocketAddr) -> Self {
-        let stream = TcpStream::connect(address).expect("the node is there");
-        let answers = BufReader::new(stream.try_clone().expect("it is open"));
-        Self { stream, answers }
-    }
-
-    /// Sends bytes, and waits for no answer.
-    pub(crate) fn send(&mut self, bytes: &[u8]) {
-        self.stream.write_all(bytes).expect("the node reads it");
-    }
-
-    /// Sends a request and reads its answer to the end. It may be refused, by the rules of expressions or because there is too
-    /// much. Returns the status.
-    pub(crate) fn ask(&mut self, request: &[u8]) -> String {
-        self.send(request);
-        let (mut status, mut length, mut line) = (String::new(), 0, String::new());
-        loop {
-            line.clear();
-            self.answers.read_line(&mut line).expect("the node answers");
-            match line.trim_end().split_once(": ") {
-                Some((name, value)) if name.eq_ignore_ascii_case("content-length") => {
-                    length = value.parse().expect("a number");
-                }
-                Some(_) => {}
-                None if line.trim_end().is_empty() => break,
-                None => status = line.split(' ').nth(1).unwrap_or_default().to_owned(),
-            }
-        }
-        let body = &mut (&mut self.answers).take(length);
-        assert_eq!(std::io::copy(body, &mut std::io::sink()).expect("all of it"), length);
-        assert!(["200", "400", "503"].contains(&status.as_str()), "{status}");
-        status
-    }
 }

@@ -7,14 +7,18 @@ use std::collections::BTreeMap;
 use std::thread;
 use std::time::Duration;
 
-use stator_e2e::client::{KeyAttribute, client, make_table};
+use stator_e2e::client::{KeyAttribute, make_table};
+use stator_e2e::cluster::Cluster;
 use stator_e2e::effort::Effort;
 use stator_e2e::run;
-use stator_e2e::site::Site;
 use tokio::time::Instant;
 
-use crate::costly::{Connection, Costly, TABLE, request};
+use crate::costly::{Costly, TABLE};
+use crate::raw::{Connection, SECRET, request};
 
+/// The access keys of the two clients.
+const SENDER: &str = "stator-e2e-sender";
+const OTHER: &str = "stator-e2e-other";
 /// Seeds whose requests once took the longest, or the most memory.
 const LONGEST: [u64; 5] = [2687, 2860, 1173, 1191, 1443];
 /// Further seeds, times `STATOR_CASES`. They begin at `STATOR_SEED`, or here.
@@ -40,20 +44,22 @@ struct Taken {
 
 #[tokio::test]
 async fn requests_at_the_edges_take_little() {
-    let site = Site::new();
-    let node = site.start().await;
-    make_table(&client(&node), TABLE, KeyAttribute::new("pk", 'S'), None).await;
-    let mut connections = [(); 2].map(|()| Connection::new(node.address()));
+    let mut cluster = Cluster::start(1).await;
+    for client in [SENDER, OTHER] {
+        cluster.put_access_key((client, SECRET)).await;
+    }
+    make_table(&cluster.retrying_client(), TABLE, KeyAttribute::new("pk", 'S'), None).await;
+    let mut connections = [(); 2].map(|()| Connection::new(cluster.address(0)));
     let mut all: BTreeMap<&str, Vec<(Taken, u64)>> = BTreeMap::new();
     let mut repeated = 0;
     let first = std::env::var("STATOR_SEED").map_or(FIRST, |it| it.parse().expect("a number"));
     for seed in LONGEST.into_iter().chain(first..first + run::cases(NEW)) {
         let (names, requests): (Vec<_>, Vec<_>) = requests(seed).into_iter().unzip();
-        let mut least = measure(node.process(), &mut connections, &requests);
+        let mut least = measure(cluster.process(0), &mut connections, &requests);
         for _ in 1..run::cases(1).min(3) {
             if least.iter().any(|it| it.thread.max(it.others_wait) > DOUBTFUL) {
                 repeated += 1;
-                let again = measure(node.process(), &mut connections, &requests);
+                let again = measure(cluster.process(0), &mut connections, &requests);
                 for (least, again) in least.iter_mut().zip(again) {
                     least.thread = least.thread.min(again.thread);
                     least.others_wait = least.others_wait.min(again.others_wait);
@@ -81,7 +87,7 @@ async fn requests_at_the_edges_take_little() {
 }
 
 fn requests(seed: u64) -> Vec<(&'static str, Vec<u8>)> {
-    let costly = Costly::new(seed, "one", "one");
+    let costly = Costly::new(seed, SENDER, "one");
     let mut requests = vec![
         ("put", costly.put()),
         ("update", costly.update()),
@@ -115,7 +121,7 @@ fn measure(process: u32, [own, other]: &mut [Connection; 2], requests: &[Vec<u8>
 
 /// Sends requests that are large and cost nothing, until something has ended. Returns the longest time that one took.
 fn longest_wait(connection: &mut Connection, has_ended: impl Fn() -> bool) -> Duration {
-    let large = request("other", "ListTables", &format!("{{{}}}", " ".repeat(130 << 10)));
+    let large = request(OTHER, "ListTables", &format!("{{{}}}", " ".repeat(130 << 10)));
     let mut longest = Duration::ZERO;
     while !has_ended() {
         let sent = Instant::now();

@@ -29,6 +29,7 @@ mod permissions;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod power_loss;
 mod random_operations;
+mod raw;
 mod regions;
 mod released;
 mod rolling_restart;
