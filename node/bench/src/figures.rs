@@ -2,6 +2,7 @@
 
 pub mod archive;
 pub mod backfill;
+pub mod cores;
 pub mod hot_item;
 pub mod lag;
 pub mod listeners;
@@ -35,6 +36,7 @@ pub const FIGURES: &[Figure] = &[
     put_syncs::FIGURE,
     steady::FIGURE,
     overload::FIGURE,
+    cores::FIGURE,
     listeners::STREAM,
     listeners::INDEX,
     lag::STREAM,

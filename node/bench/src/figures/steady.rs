@@ -15,6 +15,7 @@ use crate::figure::{Basis, Figure, Goal, Row};
 use crate::http::Response;
 use crate::load::{Fleet, Outcome, Until, Work};
 use crate::process::Server;
+use crate::stats::quantile;
 use crate::{clock, stock};
 
 /// See the module.
@@ -24,7 +25,8 @@ pub const FIGURE: Figure = Figure {
     how: "64 connections in turns put a new item of 1 KB and get one of 50,000, in a table with point-in-time \
           recovery. After a third of the time it gets a global index. One node is asked as fast as it answers, \
           and its sustained rate is that of its slowest third. Another is asked by a schedule, and latency counts \
-          from when a request was due. Each for a minute, or for ten with `--full`.",
+          from when a request was due. Each for a minute, or for ten with `--full`. Meanwhile a thread of the client \
+          only waits for each next millisecond: how late it is shows the pauses of the machine, which each request has too.",
     run,
 };
 
@@ -39,15 +41,20 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
     let sustained = sustained_rate(bench, third)?;
     let (node, mut fleet) = start(bench)?;
     let work = Mixed::default();
-    let outcome = std::thread::scope(|scope| {
+    let (outcome, late) = std::thread::scope(|scope| {
         let load = scope.spawn(|| fleet.scheduled(SHARE * sustained, 3 * third, &work));
+        let timer = scope.spawn(|| lateness(3 * third));
         clock::wait_until(clock::now() + third);
-        add_index(&node).and(load.join().expect("a load does not panic"))
+        let outcome = add_index(&node).and(load.join().expect("a load does not panic"));
+        outcome.map(|outcome| (outcome, timer.join().expect("a timer does not panic")))
     })?;
+    let [late_p99, late_p999] = [0.99, 0.999].map(|share| quantile(&late, share));
+    let pauses = format!("p99.9 {late_p999:.1} ms");
     let steps = slowest_steps(&node)?;
     node.stop()?;
     let [p50, p99, p999] = [0.5, 0.99, 0.999].map(|share| outcome.micros(share) / 1e3);
     let load = format!("{:.0}/s, {} throttled", outcome.rate(), work.throttled.into_inner());
+    say(&format!("a bare timer is late by: p99 {late_p99:.1} ms, {pauses}"));
     say(&format!("{load}; p50 {p50:.2}, p99 {p99:.1}, p99.9 {p999:.1} ms; {steps}"));
     Ok(vec![
         Row::single("p99", "ms", Basis::Wall, p99).held_to(Goal::at_most(10.0, 25.0)).noted(load),
@@ -55,7 +62,23 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
         Row::single("p99.9", "ms", Basis::Wall, p999)
             .held_to(Goal::at_most(25.0, 60.0))
             .noted(steps),
+        Row::single("lateness of a bare timer, p99", "ms", Basis::Wall, late_p99)
+            .held_to(Goal::at_most(1.0, 10.0))
+            .noted(pauses),
     ])
+}
+
+/// By how many milliseconds a thread misses each millisecond of this time, in ascending order.
+fn lateness(length: Duration) -> Vec<f64> {
+    let began = clock::now();
+    let moments = (1..).map(Duration::from_millis).take_while(|after| *after < length);
+    let late = |after| {
+        clock::wait_until(began + after);
+        clock::now().saturating_duration_since(began + after).as_secs_f64() * 1e3
+    };
+    let mut late: Vec<f64> = moments.map(late).collect();
+    late.sort_by(f64::total_cmp);
+    late
 }
 
 /// Requests a second that are not throttled.
