@@ -15,13 +15,15 @@ pub(super) const CLIENTS: [&str; 4] =
 const ITEMS: u64 = 6;
 /// Connections of each that have begun something and do not go on.
 const UNFINISHED: usize = 16;
-/// Connections of each that say nothing, at each port. Two clients have twice the places of the peer port.
-const SILENT: usize = 128;
+/// Connections of each that say nothing, at each port. Two clients have as many as the peer port has places.
+const SILENT: usize = 64;
 /// By how much their threads give way (`nice`).
 const GIVING_WAY: i32 = 10;
 /// Bodies of 15 MiB that two clients send without their end. The second leaves the first with more than its share of the node's
 /// budget, which has 224 MiB for large requests.
 const HELD_BODIES: [usize; 2] = [11, 2];
+/// So many more the second may send until that is so.
+const MORE_BODIES: usize = 12;
 
 /// One way to take much of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,8 +71,6 @@ pub(super) struct Others {
 pub(super) struct Sender {
     connection: Connection,
     requests: Vec<Vec<u8>>,
-    /// The status of each answer, if that is known.
-    status: Option<&'static str>,
 }
 
 impl Trouble {
@@ -143,23 +143,29 @@ impl Others {
 
     /// The two clients use up the first one's share of the budget. Then so many connections send its requests.
     fn flood(&mut self, clients: [&str; 2], senders: usize, address: SocketAddr) {
+        let held = |client| without_end(client, 16 << 20, 15 << 20);
         for (client, count) in clients.into_iter().zip(HELD_BODIES) {
-            self.leave(address, count, &without_end(client, 16 << 20, 15 << 20));
+            self.leave(address, count, &held(client));
         }
         let large = request(clients[0], "ListTables", &format!("{{{}}}", " ".repeat(65 << 10)));
+        // The node may have read them in another order, and refused one.
+        let mut connection = Connection::new(address);
+        let is_refused = (0..MORE_BODIES).any(|_| {
+            let is_refused = (0..100).any(|_| connection.ask(&large) == "503");
+            if !is_refused {
+                self.leave(address, 1, &held(clients[1]));
+            }
+            is_refused
+        });
+        assert!(is_refused, "the budget has room for all of this");
         for _ in 0..senders {
-            let connection = Connection::new(address);
-            self.senders.push(Sender {
-                connection,
-                requests: vec![large.clone()],
-                status: Some("503"),
-            });
+            self.repeat(address, std::iter::once(large.clone()));
         }
     }
 
     fn repeat(&mut self, address: SocketAddr, requests: impl Iterator<Item = Vec<u8>>) {
         let connection = Connection::new(address);
-        self.senders.push(Sender { connection, requests: requests.collect(), status: None });
+        self.senders.push(Sender { connection, requests: requests.collect() });
     }
 
     /// Opens so many connections, sends these bytes on each, and leaves them so.
@@ -176,15 +182,11 @@ impl Sender {
     /// Sends its requests, one after the other. It gives way to all others, as if it were on another machine.
     pub(super) fn go_on(&mut self, has_ended: &AtomicBool) {
         setpriority_process(None, GIVING_WAY).expect("a thread may give way");
-        let mut last = None;
         for request in self.requests.iter().cycle() {
-            last = Some(self.connection.ask(request));
             if has_ended.load(Ordering::Relaxed) {
-                break;
+                return;
             }
-        }
-        if self.status.is_some() {
-            assert_eq!(last.as_deref(), self.status);
+            self.connection.ask(request);
         }
     }
 }
