@@ -6,10 +6,10 @@ use std::time::SystemTime;
 
 use aws_sigv4::http_request::{SignableBody, SignableRequest, SigningSettings, sign};
 use aws_sigv4::sign::v4::SigningParams;
-use stator_e2e::client::credentials;
+use stator_e2e::client::{ACCESS_KEY, credentials};
 
 /// The secret of each access key that [`request`] signs with.
-pub(crate) const SECRET: &str = "stator-e2e-secret";
+pub(crate) const SECRET: &str = ACCESS_KEY.1;
 
 /// A request that is signed now, with the access key `client`.
 #[expect(clippy::disallowed_methods, reason = "a node accepts only signatures of its own time")]
