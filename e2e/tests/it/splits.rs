@@ -1,5 +1,6 @@
 //! Partitions that are split while they serve. Streams and indexes are split in their own tests.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
@@ -9,7 +10,7 @@ use stator_e2e::cluster::{Cluster, admin};
 use stator_e2e::partitions::{of_table, usage};
 use stator_e2e::run::{cases, evidence};
 use stator_e2e::site::Site;
-use stator_e2e::wait::eventually;
+use stator_e2e::wait::{eventually, until_ok};
 use stator_e2e::writers::{PK, SK, Writers, number, put};
 use tokio::time::Instant;
 
@@ -101,12 +102,11 @@ async fn a_hot_range_is_split_a_hot_item_is_isolated_and_an_ascending_key_is_lef
     let is_one_item =
         |it: &Value| it["start"].as_str().is_some_and(|start| it["end"] == format!("{start}00"));
     assert!(around.iter().any(is_one_item), "{around:?}");
-    eventually("two nodes to lead the load", LIMIT, async || {
+    until_ok(LIMIT, async || {
         let all = cluster.partitions("range").await;
         let loaded = all.iter().filter(|it| usage(it, "writeUnits") > 0);
-        let mut leaders = loaded.filter_map(|it| it["leader"].as_str());
-        let first = leaders.next()?;
-        leaders.any(|other| other != first).then_some(())
+        let leaders: BTreeSet<_> = loaded.filter_map(|it| it["leader"].as_str()).collect();
+        (leaders.len() > 1).then_some(()).ok_or(format!("no two nodes lead the load: {all:?}"))
     })
     .await;
     assert_eq!(cluster.partitions("ascending").await.len(), 1);

@@ -74,7 +74,9 @@ impl Group {
 
     /// Whether this replica was to lead a new group at first, and no other has led it.
     pub(crate) fn is_first_leader(&self) -> bool {
-        self.election.stands_first && self.raft.raft.term == 1
+        // A group begins behind an entry that has a term already.
+        let first_term = self.log.installed().term.get() + 1;
+        self.election.stands_first && self.raft.raft.term == first_term
     }
 
     /// A tick; `is_silent` says which nodes send nothing. Returns whether raft may have something to send.

@@ -1,6 +1,7 @@
-//! Splits that some nodes miss.
+//! Splits that some nodes miss, and which node leads after a split.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use stator_catalog::{Command, SplitCommand};
 use stator_model::{Epoch, KeyRange, PartitionId};
@@ -79,6 +80,27 @@ fn outrun(trio: &mut Trio, leader: usize) {
             assert!(is_done(&answer));
         }
     }
+}
+
+#[test]
+fn another_node_leads_the_child_within_seconds() {
+    let mut trio = with_items();
+    let (leader, others) = trio.roles();
+    trio.decide(plan());
+    trio.run();
+    cut(&mut trio.members[leader]);
+    trio.run();
+    trio.decide(Command::Split(SplitCommand::Done { partition: PARENT, epoch: Epoch::new(1) }));
+    until_whole(&mut trio, leader);
+    let since = trio.time;
+    let leads_child = |member: &Member| {
+        member.picture.as_ref().unwrap().replicas.get(&CHILD).is_some_and(|it| it.is_serving())
+    };
+    trio.until("another node leads the child", |trio| {
+        others.iter().any(|at| leads_child(&trio.members[*at]))
+    });
+    assert!(trio.time < since + Duration::from_secs(5), "{since:?} to {:?}", trio.time);
+    assert!(trio.members[leader].leads("tab"));
 }
 
 #[test]
