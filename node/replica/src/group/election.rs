@@ -106,7 +106,9 @@ impl Group {
         let is_leader = raft.state == StateRole::Leader;
         let is_blank = raft.raft_log.last_index() == self.log.installed().index.get();
         let is_unled = raft.leader_id == INVALID_ID && is_blank;
-        let has_messages = if self.election.stands_first && is_unled {
+        // A candidate has found the others. To begin again would drop the votes that they are syncing.
+        let is_candidate = raft.state == StateRole::Candidate;
+        let has_messages = if self.election.stands_first && is_unled && !is_candidate {
             // The others may not have had their replicas when this one first asked for votes.
             self.raft.campaign().is_ok()
         } else {

@@ -29,17 +29,23 @@ impl Group {
     }
 
     /// Whether this replica has led for this long, so that another may, and that one has the log. A snapshot that is on
-    /// its way would be for nothing.
+    /// its way would be for nothing. The caller has to know that its node is there: raft forgets that once a second,
+    /// which may always be just before this is asked.
     pub(crate) fn may_give_way(&self, to: ReplicaId, tenure: Duration, now: Duration) -> bool {
         let has_served = self.serving().is_some_and(|it| it.has_served_for(tenure, now));
-        has_served && !self.is_handing_over() && !self.is_sending() && self.has_log(to)
+        has_served && !self.is_handing_over() && !self.is_sending() && self.has_applied_entries(to)
     }
 
     /// Whether a member is there and has so much of the log that it may be counted on.
     pub(super) fn has_log(&self, member: ReplicaId) -> bool {
+        let is_there = self.raft.raft.prs().get(member.get()).is_some_and(|it| it.recent_active);
+        is_there && self.has_applied_entries(member)
+    }
+
+    /// Whether a member has all entries that are applied here.
+    fn has_applied_entries(&self, member: ReplicaId) -> bool {
         let raft = &self.raft.raft;
-        let member = raft.prs().get(member.get());
-        member.is_some_and(|it| it.recent_active && it.matched >= raft.raft_log.applied)
+        raft.prs().get(member.get()).is_some_and(|it| it.matched >= raft.raft_log.applied)
     }
 
     /// Sends these; a heartbeat is part of `round`, which begins with the first.

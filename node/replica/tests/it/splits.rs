@@ -43,6 +43,14 @@ fn cut(leader: &mut Member) {
     leader.core.step(Event::Split(Box::new(request)));
 }
 
+fn sync_stores(trio: &mut Trio) {
+    for member in trio.members.iter_mut().filter(|member| !member.is_stopped) {
+        let applied = member.picture.as_ref().map(|it| it.applied()).unwrap_or_default();
+        member.engine.persist().unwrap();
+        member.core.step(Event::Durable(applied));
+    }
+}
+
 /// Lets time pass and stores be synced, until a node has both halves, led, and all items.
 fn until_whole(trio: &mut Trio, at: usize) {
     let is_whole = |member: &Member| {
@@ -58,11 +66,7 @@ fn until_whole(trio: &mut Trio, at: usize) {
     };
     for _ in 0..2_000 {
         trio.tick();
-        for member in trio.members.iter_mut().filter(|member| !member.is_stopped) {
-            let applied = member.picture.as_ref().map(|it| it.applied()).unwrap_or_default();
-            member.engine.persist().unwrap();
-            member.core.step(Event::Durable(applied));
-        }
+        sync_stores(trio);
         if is_whole(&trio.members[at]) {
             return;
         }
@@ -82,25 +86,41 @@ fn outrun(trio: &mut Trio, leader: usize) {
     }
 }
 
-#[test]
-fn another_node_leads_the_child_within_seconds() {
+/// Splits after so many ticks; `tick` lets time pass while the child elects. Another node has to lead it soon.
+fn assert_child_is_handed_over(ticks: usize, tick: fn(&mut Trio)) {
     let mut trio = with_items();
     let (leader, others) = trio.roles();
+    (0..ticks).for_each(|_| trio.tick());
     trio.decide(plan());
     trio.run();
     cut(&mut trio.members[leader]);
     trio.run();
-    trio.decide(Command::Split(SplitCommand::Done { partition: PARENT, epoch: Epoch::new(1) }));
-    until_whole(&mut trio, leader);
-    let since = trio.time;
+    sync_stores(&mut trio);
+    (0..15).for_each(|_| tick(&mut trio));
     let leads_child = |member: &Member| {
         member.picture.as_ref().unwrap().replicas.get(&CHILD).is_some_and(|it| it.is_serving())
     };
-    trio.until("another node leads the child", |trio| {
-        others.iter().any(|at| leads_child(&trio.members[*at]))
-    });
-    assert!(trio.time < since + Duration::from_secs(5), "{since:?} to {:?}", trio.time);
+    assert!(leads_child(&trio.members[leader]));
+    trio.decide(Command::Split(SplitCommand::Done { partition: PARENT, epoch: Epoch::new(1) }));
+    until_whole(&mut trio, leader);
+    let since = trio.time;
+    let is_handed_over = |trio: &Trio| others.iter().any(|at| leads_child(&trio.members[*at]));
+    while !is_handed_over(&trio) {
+        assert!(trio.time < since + Duration::from_secs(5), "a split after {ticks} ticks");
+        trio.tick();
+    }
     assert!(trio.members[leader].leads("tab"));
+}
+
+/// Raft checks its quorum once a second, and so does placement look: they may stay in step.
+#[test]
+fn another_node_leads_the_child_within_seconds_whenever_the_split_is() {
+    (0..10).for_each(|ticks| assert_child_is_handed_over(ticks, Trio::tick));
+}
+
+#[test]
+fn another_node_leads_the_child_within_seconds_although_votes_are_slow() {
+    assert_child_is_handed_over(0, Trio::tick_one_hop);
 }
 
 #[test]

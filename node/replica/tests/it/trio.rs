@@ -449,33 +449,43 @@ impl Trio {
 
     /// Lets all nodes work until none has anything to do; no time passes.
     pub(crate) fn run(&mut self) {
-        loop {
-            let mut any = false;
-            for at in 0..self.members.len() {
-                if self.members[at].is_stopped {
-                    continue;
-                }
-                self.flush(at);
-                any |= self.send_snapshots(at);
-                any |= self.sync(at);
-                any |= self.members[at].apply_all();
-                self.flush(at);
+        while self.hop() {}
+    }
+
+    /// Lets all nodes work once, and delivers what they send. Returns whether there was anything to do.
+    fn hop(&mut self) -> bool {
+        let mut any = false;
+        for at in 0..self.members.len() {
+            if self.members[at].is_stopped {
+                continue;
             }
-            any |= self.deliver_all();
-            if !any {
-                return;
-            }
+            self.flush(at);
+            any |= self.send_snapshots(at);
+            any |= self.sync(at);
+            any |= self.members[at].apply_all();
+            self.flush(at);
         }
+        self.deliver_all() || any
     }
 
     /// A tick on every node, and what follows.
     pub(crate) fn tick(&mut self) {
+        self.step_tick();
+        self.run();
+    }
+
+    /// A tick in which messages only arrive: their answers take another.
+    pub(crate) fn tick_one_hop(&mut self) {
+        self.step_tick();
+        self.hop();
+    }
+
+    fn step_tick(&mut self) {
         self.time += TICK;
         let now = self.time;
         for member in self.members.iter_mut().filter(|member| !member.is_stopped) {
             member.core.step(Event::Tick { now });
         }
-        self.run();
     }
 
     /// Lets time pass until this is so.
