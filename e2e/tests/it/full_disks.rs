@@ -1,5 +1,6 @@
 //! The disks of all replicas are full at once: no more data is taken, and everything else goes on.
 
+use std::fmt::Debug;
 use std::path::Path;
 use std::process::Command;
 
@@ -23,6 +24,8 @@ const BYTES: usize = 100_000;
 const WRITERS: usize = 8;
 /// Requests of each writer after the disks are full.
 const AFTER: u64 = 300;
+/// Writes of each writer that may be in doubt, of hundreds.
+const MOST_DOUBTS: u32 = 3;
 
 /// Moves the files of all nodes to small disks of their own.
 async fn move_to_small_disks(cluster: &mut Cluster) -> Vec<Disk> {
@@ -51,41 +54,81 @@ fn key(random: &mut Random) -> AttributeValue {
     AttributeValue::S(random.below(KEYS).to_string())
 }
 
-/// Replaces an item; whether there was room for it.
-async fn put(client: &Client, random: &mut Random) -> bool {
-    let put = client.put_item().table_name(*random.pick(&TABLES)).item("id", key(random));
-    match put.item("value", value(random)).send().await {
-        Ok(_) => true,
-        Err(error) => {
+/// A client that sends a write again if it is in doubt, as SDKs do. Full disks move leaders, and on a slow machine the answer of
+/// the old one can come too late.
+struct Writer {
+    client: Client,
+    doubts: u32,
+}
+
+impl Writer {
+    fn new(client: &Client) -> Self {
+        Self { client: client.clone(), doubts: 0 }
+    }
+
+    /// The text of the error, if the write is refused.
+    async fn write<T, E: Debug, F: Future<Output = Result<T, E>>>(
+        &mut self,
+        send: impl Fn(&Client) -> F,
+    ) -> Result<(), String> {
+        loop {
+            let Err(error) = send(&self.client).await else { return Ok(()) };
             let text = format!("{error:?}");
-            let is_expected =
-                ["nearly full", "ThrottlingException"].iter().any(|it| text.contains(it));
-            assert!(is_expected, "{text}");
-            !text.contains("nearly full")
+            if !text.contains("InternalServerError") {
+                return Err(text);
+            }
+            self.doubts += 1;
+            assert!(self.doubts <= MOST_DOUBTS, "{text}");
+        }
+    }
+
+    async fn put(&mut self, table: &str, id: &AttributeValue, value: &AttributeValue) -> Put {
+        let send = |client: &Client| {
+            let put = client.put_item().table_name(table).item("id", id.clone());
+            put.item("value", value.clone()).send()
+        };
+        match self.write(send).await {
+            Ok(()) => Put::Done,
+            Err(text) if text.contains("nearly full") => Put::NoRoom,
+            Err(text) if text.contains("ThrottlingException") => Put::Throttled,
+            Err(text) => panic!("{text}"),
         }
     }
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Put {
+    Done,
+    NoRoom,
+    Throttled,
+}
+
+/// Replaces an item; whether there was room for it.
+async fn put(writer: &mut Writer, random: &mut Random) -> bool {
+    let table = *random.pick(&TABLES);
+    writer.put(table, &key(random), &value(random)).await != Put::NoRoom
+}
+
 /// Fills the disks, and then goes on with all that a client may do. Returns how many writes there was room for.
-async fn write(client: Client, mut random: Random) -> (u64, u64) {
+async fn write(mut writer: Writer, mut random: Random) -> (u64, u64) {
     let (mut before, mut after) = (0, 0);
-    while put(&client, &mut random).await {
+    while put(&mut writer, &mut random).await {
         before += 1;
     }
     for _ in 0..cases(AFTER) {
         match random.below(3) {
-            0 => after += u64::from(put(&client, &mut random).await),
+            0 => after += u64::from(put(&mut writer, &mut random).await),
             1 => {
-                let get =
-                    client.get_item().table_name(*random.pick(&TABLES)).key("id", key(&mut random));
+                let get = writer.client.get_item().table_name(*random.pick(&TABLES));
+                let get = get.key("id", key(&mut random));
                 get.consistent_read(true).send().await.expect("reads go on");
             }
             _ => {
-                let delete = client
-                    .delete_item()
-                    .table_name(*random.pick(&TABLES))
-                    .key("id", key(&mut random));
-                delete.send().await.expect("deletes go on");
+                let (table, id) = (*random.pick(&TABLES), key(&mut random));
+                let send = |client: &Client| {
+                    client.delete_item().table_name(table).key("id", id.clone()).send()
+                };
+                writer.write(send).await.expect("deletes go on");
             }
         }
     }
@@ -109,7 +152,7 @@ async fn reads_and_deletes_go_on_when_the_disks_of_all_replicas_are_full() {
     let disks = move_to_small_disks(&mut cluster).await;
     let mut writers = JoinSet::new();
     for client in clients.iter().cycle().take(WRITERS) {
-        writers.spawn(write(client.clone(), random.fork()));
+        writers.spawn(write(Writer::new(client), random.fork()));
     }
     let done = writers.join_all().await;
     let (before, after) =
@@ -128,20 +171,16 @@ async fn reads_and_deletes_go_on_when_the_disks_of_all_replicas_are_full() {
 const STREAMED: u64 = 4_000;
 
 /// Replaces some items again and again. Returns how often there was no room.
-async fn replace(client: Client, mut random: Random) -> u64 {
+async fn replace(mut writer: Writer, mut random: Random) -> u64 {
     let mut refused = 0;
     for _ in 0..cases(STREAMED) / WRITERS as u64 {
         let id = AttributeValue::S(random.below(20).to_string());
         let value = value(&mut random);
         loop {
-            let put = client.put_item().table_name("Streamed").item("id", id.clone());
-            match put.item("value", value.clone()).send().await {
-                Ok(_) => break,
-                Err(error) => {
-                    let text = format!("{error:?}");
-                    assert!(text.contains("nearly full") || text.contains("Throttling"), "{text}");
-                    refused += u64::from(text.contains("nearly full"));
-                }
+            match writer.put("Streamed", &id, &value).await {
+                Put::Done => break,
+                Put::NoRoom => refused += 1,
+                Put::Throttled => {}
             }
         }
     }
@@ -167,7 +206,7 @@ async fn a_small_table_is_written_for_ever_though_its_stream_is_larger_than_the_
     let disks = move_to_small_disks(&mut cluster).await;
     let mut writers = JoinSet::new();
     for client in clients.iter().cycle().take(WRITERS) {
-        writers.spawn(replace(client.clone(), random.fork()));
+        writers.spawn(replace(Writer::new(client), random.fork()));
     }
     let refused: u64 = writers.join_all().await.into_iter().sum();
     let left = disks.iter().map(Disk::left).min().expect("there are disks") >> 20;
