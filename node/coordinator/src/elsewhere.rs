@@ -49,7 +49,11 @@ pub(crate) async fn write(
         },
         Err(Lost::NotTaken) => Attempt::Unreachable(command),
         Err(Lost::Unanswered) if planted!(SentAgain) => Attempt::WaitAndRetry(command),
-        Err(Lost::Unanswered) => Attempt::Unknown,
+        Err(Lost::Unanswered) => {
+            let why = "the leader did not answer";
+            here.note(Noted::WriteInDoubt { partition, leader: node, why });
+            Attempt::Unknown
+        }
     };
     match &attempt {
         Attempt::Done(_) => learn(here, partition, Some(node)),

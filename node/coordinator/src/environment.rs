@@ -212,6 +212,15 @@ pub enum Noted {
     IndexFed(Duration),
     /// A write, or an action of a transaction, was refused because a transaction holds its item.
     Conflict,
+    /// A write may have been done or not, so its client gets InternalServerError.
+    WriteInDoubt {
+        /// Its partition, if the catalog here knows it.
+        partition: Option<PartitionId>,
+        /// The node that had it as the leader.
+        leader: NodeId,
+        /// What became of it there.
+        why: &'static str,
+    },
     /// An attempt that was left undecided has been cancelled.
     AttemptCancelled,
     /// An item had expired and was deleted.

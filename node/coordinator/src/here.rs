@@ -18,6 +18,8 @@ use crate::known::oldest;
 use crate::transactions::Waiting;
 use crate::{Environment, Noted, loads, throughput, transactions};
 
+const LEADERSHIP_LOST: &str = "the leader lost its leadership";
+
 /// The replica of a partition here.
 pub fn replica(here: &impl Environment, partition: PartitionId) -> Option<Arc<ReplicaHandle>> {
     here.view(|picture| picture.replicas.get(&partition).cloned())
@@ -50,6 +52,10 @@ pub(crate) async fn submit(
     let Some(handle) = holder(here, partition, |it| it.contains(command.location())) else {
         return Ok(Attempt::NotLeader(command, None));
     };
+    let in_doubt = |why| {
+        here.note(Noted::WriteInDoubt { partition: Some(partition), leader: here.id(), why });
+        Attempt::Unknown
+    };
     let mut waiting = None;
     loop {
         return Ok(match ask_core(here, &handle, command, deadline).await? {
@@ -67,9 +73,10 @@ pub(crate) async fn submit(
                 NotDone::NotHere => Attempt::NotLeader(command, None),
                 NotDone::NotLeader(hint) => Attempt::NotLeader(command, hint),
                 NotDone::Busy => Attempt::WaitAndRetry(command),
-                NotDone::Unknown => Attempt::Unknown,
+                NotDone::Unknown => in_doubt(LEADERSHIP_LOST),
             },
-            Some(Answer::NotDone(_, None)) | None => Attempt::Unknown,
+            Some(Answer::NotDone(_, None)) => in_doubt(LEADERSHIP_LOST),
+            None => in_doubt("it was not committed and applied in time"),
         });
     }
 }

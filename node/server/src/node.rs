@@ -54,6 +54,7 @@ use self::member::Links;
 use self::space::{Forecast, Space};
 use self::threads::{Incoming, Outgoing, Parts, Picture, Threads};
 use crate::cli::Storage;
+use crate::lines::Lines;
 use crate::manifests::Owners;
 use crate::metrics::{
     ArchiveMetrics, Capacity, EncryptionMetrics, Metrics, NodeMetrics, RegionMetrics,
@@ -128,6 +129,8 @@ pub struct Node {
     scratch: Scratch,
     archive_metrics: ArchiveMetrics,
     region_metrics: RegionMetrics,
+    /// Lines about writes that may have been done or not.
+    doubts: Arc<Lines>,
     /// Set if it has a port for regions.
     dialler: OnceLock<Dialler>,
     /// `None`: it is a cluster by itself.
@@ -269,6 +272,7 @@ impl Node {
             scratch,
             archive_metrics,
             region_metrics,
+            doubts: Arc::default(),
             dialler: OnceLock::new(),
             events,
             picture,

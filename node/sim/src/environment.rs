@@ -417,6 +417,7 @@ impl Environment for Surroundings {
             }
             Noted::IndexFed(_)
             | Noted::Conflict
+            | Noted::WriteInDoubt { .. }
             | Noted::Shipped(..)
             | Noted::MemberMoved { .. }
             | Noted::RegionTrouble { .. }

@@ -168,6 +168,13 @@ impl Environment for Node {
             Noted::IndexFed(after) => self.metrics.index_fed(after),
             Noted::Expired => self.metrics.expired(),
             Noted::Conflict => self.metrics.conflict(),
+            Noted::WriteInDoubt { partition, leader, why } => {
+                let sum_up = |count| tracing::warn!(count, "more writes are in doubt");
+                if self.doubts.may_write(sum_up) {
+                    let partition = partition.map(tracing::field::display);
+                    tracing::warn!(partition, %leader, why, "a write is in doubt");
+                }
+            }
             Noted::AttemptCancelled => self.metrics.attempt_cancelled(),
             Noted::ChangesOutdated(_) => {}
             Noted::IndexRebuilt { partition, table } => tracing::warn!(
