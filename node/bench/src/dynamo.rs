@@ -268,6 +268,11 @@ pub fn must_be_ok(operation: &'static str, reply: &Response<'_>) -> Result<()> {
     if reply.status == 200 { Ok(()) } else { Err(wrong(operation, reply, "it should be 200")) }
 }
 
+/// Whether the whole request is refused because the store cannot keep up.
+pub fn is_throttled(reply: &Response<'_>) -> bool {
+    reply.status == 400 && contains(reply.body, b"#ThrottlingException")
+}
+
 /// Fails unless a reply to PutItem says that nothing is wrong and nothing else.
 ///
 /// # Errors

@@ -1,11 +1,12 @@
 //! A data directory with many items: made once a run, and used by every figure that needs one.
 
 use std::path::PathBuf;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use crate::bench::{Bench, say};
 use crate::clock;
-use crate::dynamo::{Requests, Session, TABLE, must_be_ok, wrong};
+use crate::dynamo::{Requests, Session, TABLE, is_throttled, must_be_ok};
 use crate::error::Result;
 use crate::http::Response;
 use crate::load::{Fleet, Until, Work};
@@ -15,6 +16,8 @@ use crate::proc::{Usage, resident};
 const BATCH: u64 = 25;
 /// Connections that fill it.
 const CONNECTIONS: usize = 8;
+/// How long a connection waits after it was throttled.
+const BACK_OFF: Duration = Duration::from_millis(100);
 /// How long the store may take until flushes and compactions are through.
 const SETTLE_LIMIT: Duration = Duration::from_secs(60);
 /// A process that uses less of a core than this has nothing left to do.
@@ -52,28 +55,54 @@ impl Stock {
     }
 }
 
-/// Writes items 0 to `items`, which should be a multiple of 25.
+/// Writes items 0 to `items`, which should be a multiple of 25. Batches that are throttled are sent again at the end: with
+/// gigabytes in one table, compactions take in less than a client can send.
 ///
 /// # Errors
-/// If the server refuses.
+/// If the server refuses for another reason.
 pub fn fill(fleet: &mut Fleet, items: u64) -> Result<()> {
-    fleet.closed(Until::Requests(items / BATCH), &Fill).map(drop)
+    let mut batches: Vec<u64> = (0..items / BATCH).collect();
+    while !batches.is_empty() {
+        let fill = Fill { first: fleet.next(), batches, throttled: Mutex::default() };
+        fleet.closed(Until::Requests(fill.batches.len() as u64), &fill)?;
+        batches = fill.throttled.into_inner().unwrap_or_else(PoisonError::into_inner);
+        if !batches.is_empty() {
+            say(&format!("{} batches were throttled, and are sent again", batches.len()));
+        }
+    }
+    Ok(())
 }
 
-struct Fill;
+/// Writes batches, given by their numbers.
+struct Fill {
+    /// The number of the request for the first of them.
+    first: u64,
+    batches: Vec<u64>,
+    throttled: Mutex<Vec<u64>>,
+}
+
+impl Fill {
+    fn batch(&self, request: u64) -> u64 {
+        let at = usize::try_from(request - self.first).ok();
+        *at.and_then(|at| self.batches.get(at)).expect("there is a request for each batch")
+    }
+}
 
 impl Work for Fill {
     fn request<'a>(&self, number: u64, requests: &'a mut Requests) -> &'a [u8] {
-        requests.put_batch(number * BATCH..(number + 1) * BATCH)
+        let batch = self.batch(number);
+        requests.put_batch(batch * BATCH..(batch + 1) * BATCH)
     }
 
-    fn check(&self, _number: u64, reply: &Response<'_>, _scratch: &mut Vec<u8>) -> Result<()> {
-        must_be_ok("BatchWriteItem", reply)?;
-        if reply.body.starts_with(b"{\"UnprocessedItems\":{}") {
-            Ok(())
-        } else {
-            Err(wrong("BatchWriteItem", reply, "some items were not written"))
+    fn check(&self, number: u64, reply: &Response<'_>, _scratch: &mut Vec<u8>) -> Result<()> {
+        if !is_throttled(reply) {
+            must_be_ok("BatchWriteItem", reply)?;
         }
+        if !reply.body.starts_with(b"{\"UnprocessedItems\":{}") {
+            self.throttled.lock().unwrap_or_else(PoisonError::into_inner).push(self.batch(number));
+            clock::wait_until(clock::now() + BACK_OFF);
+        }
+        Ok(())
     }
 }
 

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use super::archive::{Admin, enable_recovery};
 use super::work::{Gets, NewItems};
 use crate::bench::{Bench, say};
-use crate::dynamo::{Requests, Session, TABLE, contains, must_be_ok};
+use crate::dynamo::{Requests, Session, TABLE, is_throttled, must_be_ok};
 use crate::error::Result;
 use crate::figure::{Basis, Figure, Goal, Row};
 use crate::http::Response;
@@ -163,7 +163,7 @@ impl Work for Mixed {
 
     fn check(&self, number: u64, reply: &Response<'_>, scratch: &mut Vec<u8>) -> Result<()> {
         match number % 2 {
-            0 if reply.status == 400 && contains(reply.body, b"#ThrottlingException") => {
+            0 if is_throttled(reply) => {
                 self.throttled.fetch_add(1, Ordering::Relaxed);
                 Ok(())
             }
