@@ -151,13 +151,11 @@ fn remembered(page: &str, defect: Defect) -> Option<(World, u64)> {
 fn search(page: &str, defect: Defect) -> Option<Finding> {
     arm(Some(defect));
     let last = remembered(page, defect);
-    // Other worlds have no global table, and no sidecar.
-    let only = last
-        .map(|(world, _)| [world])
-        .filter(|it| matches!(it, [World::Regions | World::Sidecars]));
-    let worlds = only.as_ref().map_or(&World::ALL[..], |only| only);
-    let all = (0..SEEDS).flat_map(|seed| worlds.iter().map(move |world| (*world, seed)));
-    let mut runs = last.into_iter().chain(all);
+    let all = (0..SEEDS).flat_map(|seed| World::ALL.map(|world| (world, seed)));
+    // Some defects show only in one world, or seldom. So every other run is in the world that found it last.
+    let likely = |seed| last.filter(|_| seed < SEEDS).map(|(world, _)| (world, seed));
+    let in_turns = all.zip(0..).flat_map(|(run, seed)| likely(seed).into_iter().chain([run]));
+    let mut runs = last.into_iter().chain(in_turns);
     let found = runs.find_map(|(world, seed)| Finding::by(defect, world, seed));
     arm(None);
     found
