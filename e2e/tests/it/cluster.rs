@@ -11,6 +11,7 @@
 mod content;
 mod declared_backups;
 mod disks;
+mod doubts;
 mod handover;
 mod known;
 mod last_resort;
