@@ -25,6 +25,8 @@ use crate::{Answer, Call, Destination, Environment, Failure, Noted, Sidecar};
 
 /// A request is given up after this long: a moment after a node gives it up, which can say more.
 pub(crate) const LIMIT: Duration = Duration::from_secs(11);
+/// A write begins no attempt after this long. One that was still connecting at the [`LIMIT`] would count as perhaps done.
+const LAST_ATTEMPT: Duration = Duration::from_secs(9);
 /// How long to wait once all destinations have failed, at first. It doubles each time.
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
 const LAST_PAUSE: Duration = Duration::from_millis(500);
@@ -171,7 +173,11 @@ impl<'a, E: Environment> Sending<'a, E> {
         let environment = &self.sidecar.environment;
         let is_read = matches!(self.footprint.effect, Effect::EventualRead | Effect::OtherRead);
         let (mut tried, mut pause, mut errors) = (Vec::new(), FIRST_PAUSE, 0);
+        let began = environment.now();
         loop {
+            if !is_read && environment.now() > began + LAST_ATTEMPT {
+                return Reached::nowhere(unreachable());
+            }
             let Some(to) = self.choose(want, &tried) else {
                 tried.clear();
                 environment.sleep(with_jitter(environment, pause)).await;
@@ -287,4 +293,81 @@ impl<'a, E: Environment> Sending<'a, E> {
 fn unreachable() -> Answer {
     let text = "No node answers the sidecar, whose log says why. Nothing was changed; try again";
     Answer::error(ErrorCode::ServiceUnavailable, text)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::{pending, poll_fn};
+    use std::task::{Context, Poll, Waker};
+
+    use bytes::Bytes;
+    use futures_util::stream::BoxStream;
+    use stator_protocol::sidecar::SubscriberId;
+
+    use super::*;
+    use crate::Settings;
+
+    /// Each attempt to connect takes its time, and fails.
+    struct Unreachable {
+        now: Mutex<Duration>,
+        connecting: Duration,
+    }
+
+    impl Environment for Unreachable {
+        fn now(&self) -> Duration {
+            *self.now.lock().unwrap()
+        }
+
+        fn random(&self) -> u128 {
+            7
+        }
+
+        fn sleep(&self, length: Duration) -> impl Future<Output = ()> + Send {
+            let end = self.now() + length;
+            poll_fn(move |_| if self.now() >= end { Poll::Ready(()) } else { Poll::Pending })
+        }
+
+        fn spawn(&self, _: impl Future<Output = ()> + Send + 'static) {}
+
+        async fn probe(&self, _: &Destination) -> bool {
+            false
+        }
+
+        async fn send(&self, _: &Destination, _: &Call, _: Mode) -> Result<Answer, Failure> {
+            self.sleep(self.connecting).await;
+            Err(Failure::NotSent)
+        }
+
+        async fn watch(
+            &self,
+            _: &Destination,
+            _: SubscriberId,
+            _: &str,
+        ) -> Option<BoxStream<'static, Bytes>> {
+            pending().await
+        }
+
+        fn note(&self, _: Noted) {}
+    }
+
+    #[test]
+    fn a_write_that_was_never_sent_is_known_not_to_be_done() {
+        for connecting in (1..=20).map(|tenths| Duration::from_millis(100 * tenths)) {
+            let settings = Settings { cache_bytes: 0, max_age: Duration::ZERO, zone: None };
+            let sidecar = Sidecar::new(Unreachable { now: Mutex::default(), connecting }, settings);
+            let mut served = pin!(sidecar.answer(Call {
+                target: "DynamoDB_20120810.PutItem".to_owned(),
+                region: "us-east-1".to_owned(),
+                headers: Vec::new(),
+                body: Bytes::from_static(br#"{"TableName":"notes","Item":{"id":{"S":"1"}}}"#),
+            }));
+            let status = loop {
+                match served.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
+                    Poll::Ready(served) => break served.answer.status,
+                    Poll::Pending => *sidecar.environment.now.lock().unwrap() += FIRST_PAUSE,
+                }
+            };
+            assert_eq!(status, 503, "when connecting takes {connecting:?}");
+        }
+    }
 }
