@@ -9,8 +9,9 @@ ARG PROGRAMS=build
 FROM rust:1.95-bookworm AS build
 WORKDIR /source
 COPY . .
-RUN cargo build --release --locked -p stator-server -p stator-operator \
- && .ci/image-root /images target/release/stator-node target/release/stator-operator
+RUN .ci/optimize \
+ && cargo build --release --locked -p stator-operator \
+ && .ci/image-root /images target/optimized/stator-node target/release/stator-operator
 
 FROM ${PROGRAMS} AS programs
 

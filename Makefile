@@ -3,7 +3,7 @@
 .DEFAULT_GOAL := help
 STAGE := .ci/stage
 SCRIPTS := .ci/run .ci/stage .ci/tools .ci/advisories .ci/clients .ci/planted .ci/accept .ci/release .ci/soak .ci/fuzz \
-	.ci/dynoxide .ci/terraform .ci/stores .ci/key-services .ci/image-root .ci/packages e2e/clients/scenario.sh \
+	.ci/dynoxide .ci/terraform .ci/stores .ci/key-services .ci/image-root .ci/optimize .ci/packages e2e/clients/scenario.sh \
 	$(addprefix e2e/cluster/,lib up volume down enter images prometheus moto install test aws next-format offline/docker offline/system offline/node-image \
 	offline/runc-bounded offline/pod-network offline/programs/build)
 
@@ -45,13 +45,18 @@ deny: ## Check licences, sources and duplicates of dependencies (needs `make too
 advisories: ## Check dependencies against the RustSec database (needs `make tools`, fetches it)
 	@.ci/advisories
 
+.PHONY: optimized
+optimized: ## Build both programs as images and packages have them, in target/optimized
+	@$(STAGE) node .ci/optimize
+	@$(STAGE) operator cargo build --release --locked -p stator-operator
+	@install target/release/stator-operator target/optimized
+
 .PHONY: packages
-packages: ## Make a wheel and an archive of the programs in target/packages
-	@$(STAGE) build cargo build --release --locked -p stator-server -p stator-operator
-	@$(STAGE) packages .ci/packages target/packages
+packages: optimized ## Make a wheel and an archive of the programs in target/packages
+	@$(STAGE) packages .ci/packages target/packages target/optimized
 
 .PHONY: accept
-accept: clients ## Run the tests at the counts of acceptance and write docs/evidence.md
+accept: clients optimized ## Run the tests at the counts of acceptance and write docs/evidence.md
 	@.ci/accept
 
 .PHONY: soak
@@ -64,10 +69,11 @@ fuzz: ## Fuzz readers of foreign bytes, guided by coverage, each for MINUTES=5
 	@.ci/fuzz each $(MINUTES)
 
 .PHONY: bench
-bench: ## Measure the release build against bare programs and write docs/BENCHMARKS.md
-	@$(STAGE) build cargo build --release --locked -p stator-server -p stator-bench
+bench: ## Measure the optimised node against bare programs and write docs/BENCHMARKS.md
+	@$(STAGE) build .ci/optimize
 	@$(STAGE) peer .ci/dynoxide
-	@$(STAGE) bench cargo run --release --locked --quiet -p stator-bench -- run --page docs/BENCHMARKS.md
+	@$(STAGE) bench cargo run --release --locked --quiet -p stator-bench -- run \
+	  --node target/optimized/stator-node --page docs/BENCHMARKS.md
 
 PROFILE ?= dev
 .PHONY: cluster

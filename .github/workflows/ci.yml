@@ -15,7 +15,7 @@ jobs:
   images:
     # As users make them. The tests above run in images of what was built for them.
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
       - run: docker build --target node --tag stator.dev/node:test .

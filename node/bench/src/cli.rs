@@ -15,7 +15,7 @@ use crate::figures::FIGURES;
 use crate::machine::{Circumstances, Neighbours};
 use crate::proc::load_average;
 use crate::report::{Measured, QUIET_LOAD, Report};
-use crate::versus;
+use crate::{train, versus};
 
 /// Measure a storage node of Stator against what this machine can do at all
 #[derive(Debug, Parser)]
@@ -38,6 +38,13 @@ enum Command {
     List,
     /// Load a server that runs already, to profile it or to look at its latency
     Drive(Drive),
+    /// Run an instrumented build of the node as applications do, for profile-guided optimisation
+    Train {
+        /// The binary
+        node: PathBuf,
+        /// Where its data goes meanwhile
+        dir: PathBuf,
+    },
     /// Be one of the bare programs that the node is compared with
     #[command(subcommand, hide = true)]
     Bare(Bare),
@@ -127,6 +134,7 @@ pub fn run(cli: Cli) -> Result<()> {
         Command::Run(run) => measure(&run),
         Command::Versus(versus) => take_turns(&versus),
         Command::Drive(plan) => drive::run(&plan),
+        Command::Train { node, dir } => train::run(&Bench::new(node, &dir, Scale::Quick)?),
         Command::List => {
             list();
             Ok(())
@@ -268,7 +276,11 @@ mod tests {
     fn figures_are_chosen_by_name() {
         let run = |line: &[&str]| match Cli::try_parse_from(line).unwrap().command {
             Command::Run(run) => run,
-            other @ (Command::Versus(_) | Command::List | Command::Drive(_) | Command::Bare(_)) => {
+            other @ (Command::Versus(_)
+            | Command::List
+            | Command::Drive(_)
+            | Command::Train { .. }
+            | Command::Bare(_)) => {
                 panic!("{other:?}")
             }
         };

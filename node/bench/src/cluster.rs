@@ -188,6 +188,14 @@ impl Cluster {
         std::mem::take(&mut self.nodes).into_iter().try_for_each(Server::kill)
     }
 
+    /// Ends all of them in order, one after the other.
+    ///
+    /// # Errors
+    /// If one does not end in time.
+    pub fn stop(self) -> Result<()> {
+        self.nodes.into_iter().try_for_each(Server::stop)
+    }
+
     /// Ends one node by SIGKILL.
     ///
     /// # Errors

@@ -42,4 +42,5 @@ pub mod sign;
 pub mod stats;
 pub mod stock;
 pub mod strace;
+pub mod train;
 pub mod versus;

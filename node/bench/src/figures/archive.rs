@@ -135,7 +135,7 @@ fn restore(bench: &Bench) -> Result<Vec<Row>> {
     ])
 }
 
-pub(super) fn enable_recovery(session: &mut Session) -> Result<()> {
+pub(crate) fn enable_recovery(session: &mut Session) -> Result<()> {
     let request = format!(
         r#""TableName":"{TABLE}","PointInTimeRecoverySpecification":{{"PointInTimeRecoveryEnabled":true}}"#
     );
