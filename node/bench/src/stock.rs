@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::bench::{Bench, say};
 use crate::clock;
 use crate::dynamo::{Requests, Session, TABLE, is_throttled, must_be_ok};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::http::Response;
 use crate::load::{Fleet, Until, Work};
 use crate::proc::{Usage, resident};
@@ -59,13 +59,20 @@ impl Stock {
 /// gigabytes in one table, compactions take in less than a client can send.
 ///
 /// # Errors
-/// If the server refuses for another reason.
+/// If the server refuses for another reason, or takes no batch for too long.
 pub fn fill(fleet: &mut Fleet, items: u64) -> Result<()> {
     let mut batches: Vec<u64> = (0..items / BATCH).collect();
+    let mut progressed = clock::now();
     while !batches.is_empty() {
         let fill = Fill { first: fleet.next(), batches, throttled: Mutex::default() };
         fleet.closed(Until::Requests(fill.batches.len() as u64), &fill)?;
         batches = fill.throttled.into_inner().unwrap_or_else(PoisonError::into_inner);
+        if batches.len() < fill.batches.len() {
+            progressed = clock::now();
+        } else if clock::now() > progressed + SETTLE_LIMIT {
+            let seconds = SETTLE_LIMIT.as_secs();
+            return Err(Error::TooLong { what: "the end of throttling", seconds });
+        }
         if !batches.is_empty() {
             say(&format!("{} batches were throttled, and are sent again", batches.len()));
         }
