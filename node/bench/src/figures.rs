@@ -19,6 +19,7 @@ pub mod replicated_writes;
 pub mod scan;
 pub mod sidecar;
 pub mod size;
+pub mod snapshot;
 pub mod start;
 pub mod steady;
 pub mod tables;
@@ -35,6 +36,7 @@ pub const FIGURES: &[Figure] = &[
     put_latency::FIGURE,
     put_syncs::FIGURE,
     steady::FIGURE,
+    snapshot::FIGURE,
     overload::FIGURE,
     cores::FIGURE,
     listeners::STREAM,

@@ -30,9 +30,9 @@ pub const FIGURE: Figure = Figure {
     run,
 };
 
-const CONNECTIONS: usize = 64;
+pub(super) const CONNECTIONS: usize = 64;
 const KEYS: u64 = 50_000;
-const SHARE: f64 = 0.7;
+pub(super) const SHARE: f64 = 0.7;
 /// How many kinds of steps are named.
 const NAMED_STEPS: usize = 5;
 
@@ -53,7 +53,7 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
     let steps = slowest_steps(&node)?;
     node.stop()?;
     let [p50, p99, p999] = [0.5, 0.99, 0.999].map(|share| outcome.micros(share) / 1e3);
-    let load = format!("{:.0}/s, {} throttled", outcome.rate(), work.throttled.into_inner());
+    let load = format!("{:.0}/s, {} throttled", outcome.rate(), work.throttled());
     say(&format!("a bare timer is late by: p99 {late_p99:.1} ms, {pauses}"));
     say(&format!("{load}; p50 {p50:.2}, p99 {p99:.1}, p99.9 {p999:.1} ms; {steps}"));
     Ok(vec![
@@ -92,7 +92,7 @@ fn sustained_rate(bench: &Bench, third: Duration) -> Result<f64> {
         let work = Mixed::default();
         let Outcome { requests, elapsed, .. } = fleet.closed(Until::Elapsed(third), &work)?;
         // A put that is throttled takes its get with it.
-        let done = requests.saturating_sub(2 * work.throttled.into_inner());
+        let done = requests.saturating_sub(2 * work.throttled());
         let rate = done as f64 / elapsed.as_secs_f64();
         say(&format!("third {number}: {rate:.0}/s"));
         least = least.min(rate);
@@ -149,8 +149,14 @@ fn slowest_steps(node: &Server) -> Result<String> {
 
 /// Puts and gets in turns. A put is throttled while the index is far behind.
 #[derive(Default)]
-struct Mixed {
+pub(super) struct Mixed {
     throttled: AtomicU64,
+}
+
+impl Mixed {
+    pub(super) fn throttled(&self) -> u64 {
+        self.throttled.load(Ordering::Relaxed)
+    }
 }
 
 impl Work for Mixed {
