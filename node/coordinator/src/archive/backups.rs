@@ -141,7 +141,7 @@ pub(super) async fn complete(here: &impl Environment, id: BackupId) {
 /// Fixes the instant: the highest timestamp of any partition, once all record for the archive.
 async fn fix(here: &impl Environment, backup: &Backup) -> Result<(), Delay> {
     store(here, DEFAULT_STORE)?;
-    let ask = Ask::about(backup.table.id).proven();
+    let ask = Ask::about(&backup.table).proven();
     let status = ask_until(here, &ask, here.now() + PATIENCE, |it| it.all.is_some()).await;
     let all = status.all.ok_or(Delay::Busy)?;
     let at = all.highest.max(Timestamp::before(backup.id.created));
@@ -151,7 +151,7 @@ async fn fix(here: &impl Environment, backup: &Backup) -> Result<(), Delay> {
     let state = here.view(|picture| picture.catalog.backup(backup.id).map(|it| it.state.clone()));
     let Some(BackupState::Fixed(at)) = state else { return Ok(()) };
     // IMPORTANT: a partition whose clock is behind must not give a later write a timestamp below that.
-    let ask = Ask::about(backup.table.id).wanting(at);
+    let ask = Ask::about(&backup.table).wanting(at);
     let is_closed = |status: &super::status::Status| status.all.is_some_and(|all| all.closed >= at);
     ask_until(here, &ask, here.now() + PATIENCE / 2, is_closed).await;
     Ok(())
@@ -159,7 +159,7 @@ async fn fix(here: &impl Environment, backup: &Backup) -> Result<(), Delay> {
 
 async fn finish(here: &impl Environment, backup: &Backup, at: Timestamp) -> Result<(), Delay> {
     let (source, target) = (store(here, DEFAULT_STORE)?, store(here, &backup.store)?);
-    let ask = Ask::about(backup.table.id).wanting(at);
+    let ask = Ask::about(&backup.table).wanting(at);
     let status = ask_until(here, &ask, here.now() + PATIENCE, |it| it.has(at)).await;
     let Some(all) = status.all.filter(|_| status.has(at)) else {
         return Err(status.problem.map_or(Delay::Busy, Delay::Failing));
@@ -198,7 +198,7 @@ async fn repair(
     lack: Error,
 ) -> Result<(), Delay> {
     let table = ArchivedTable::of(source.archive.cluster(), &backup.table);
-    ask_all(here, &Ask::about(backup.table.id).doubted()).await;
+    ask_all(here, &Ask::about(&backup.table).doubted()).await;
     let (spans, _) = source.archive.spans(&table).await?;
     if spans.last().is_none_or(|last| last.from <= at) {
         return Err(lack.into());

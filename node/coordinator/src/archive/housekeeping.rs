@@ -125,7 +125,7 @@ async fn look_for_losses(
     catalog: &Catalog,
 ) -> Result<(), Error> {
     for table in catalog.tables().filter(|table| table.archiving.is_some()) {
-        let status = ask_all(here, &Ask::about(table.id)).await;
+        let status = ask_all(here, &Ask::about(table)).await;
         let Some(all) = status.all.filter(|all| all.has_own_bases) else { continue };
         let archived = ArchivedTable::of(store.archive.cluster(), table);
         let until = Until::At(all.until.max(all.opened));
@@ -133,7 +133,7 @@ async fn look_for_losses(
         match planned.and(store.archive.about(&archived).await.map(drop)) {
             Ok(()) => {}
             Err(error @ Error::Store(_)) => return Err(error),
-            Err(_) => _ = ask_all(here, &Ask::about(table.id).doubted()).await,
+            Err(_) => _ = ask_all(here, &Ask::about(table).doubted()).await,
         }
     }
     Ok(())

@@ -36,7 +36,7 @@ pub(crate) async fn period(
     if let Some(last) = last_of(here, table) {
         return Ok((Timestamp::before(from).min(last), wanted.min(last)));
     }
-    let ask = Ask::about(table.id).wanting(wanted);
+    let ask = Ask::about(table).wanting(wanted);
     let status = ask_until(here, &ask, here.now() + PATIENCE, |it| it.has(wanted)).await;
     let all = status.all.filter(|_| status.has(wanted)).ok_or(status.problem)?;
     // As for a restore, the second in which the archive began stands for that beginning. So does "now", if it began later still.

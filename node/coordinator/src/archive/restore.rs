@@ -96,12 +96,12 @@ async fn report(here: &impl Environment, report: Report) -> bool {
 
 /// Whether the leaders of the source are still uploading what the restore needs, and nothing fails. Has them hurry.
 async fn is_on_its_way(here: &impl Environment, restore: &Restore) -> bool {
-    let source =
-        here.view(|picture| picture.catalog.table(&restore.source.id).and_then(|it| it.archiving));
-    let (Some(_), Until::At(until), None) = (source, restore.until, restore.backup) else {
+    let source = here.view(|picture| picture.catalog.table(&restore.source.id).cloned());
+    let source = source.filter(|table| table.archiving.is_some());
+    let (Some(source), Until::At(until), None) = (source, restore.until, restore.backup) else {
         return false;
     };
-    let status = ask_all(here, &Ask::about(restore.source.id).wanting(until)).await;
+    let status = ask_all(here, &Ask::about(&source).wanting(until)).await;
     status.problem.is_none() && status.all.is_none_or(|all| all.until < until || !all.has_own_bases)
 }
 

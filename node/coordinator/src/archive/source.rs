@@ -230,7 +230,7 @@ async fn point_in_time(
     let start =
         table.window_start(now).ok_or_else(|| Unrestorable::NoRecovery(table.name.clone()))?;
     let store = store(here, DEFAULT_STORE)?;
-    let (ask, deadline) = (Ask::about(table.id), here.now() + UPLOAD_TIME);
+    let (ask, deadline) = (Ask::about(&table), here.now() + UPLOAD_TIME);
     let unavailable = || Unrestorable::Unavailable(table.name.clone());
     let wanted = match at {
         Some(at) => Timestamp::before(at.min(now).whole_second()),
@@ -266,7 +266,7 @@ async fn point_in_time(
     let source = Source::new(&store, store.archive.cluster(), held, Until::At(until), moment);
     // The restore waits for what is on its way.
     if until >= all.opened && (!all.has_own_bases || until > all.until) {
-        super::status::ask_all(here, &Ask::about(table.id).wanting(until)).await;
+        super::status::ask_all(here, &Ask::about(&table).wanting(until)).await;
         return Ok(source);
     }
     source.checked(here, &store).await

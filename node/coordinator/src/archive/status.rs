@@ -37,11 +37,17 @@ pub(super) struct Ask {
     /// To look whether the archive can restore their ranges, and to make new bases if not.
     #[prost(bool, tag = "4")]
     doubted: bool,
+    /// To answer only if the table has been archived since this version, or since a later one. A node whose catalog is behind would
+    /// answer for an earlier time in the archive, and a gap may follow that.
+    #[prost(uint64, tag = "5")]
+    since: u64,
 }
 
 impl Ask {
-    pub(super) fn about(table: TableId) -> Self {
-        Self { table: table.as_bytes().to_vec(), ..Self::default() }
+    /// About the time in the archive that this description is in, or about the next one if it is in none.
+    pub(super) fn about(table: &TableDescription) -> Self {
+        let since = table.archiving.map_or(table.version, |it| it.since).get();
+        Self { table: table.id.as_bytes().to_vec(), since, ..Self::default() }
     }
 
     pub(super) fn wanting(self, until: Timestamp) -> Self {
@@ -194,7 +200,8 @@ pub async fn answer(here: &impl Environment, question: &[u8]) -> Bytes {
 }
 
 async fn answer_here(here: &impl Environment, ask: &Ask) -> Answer {
-    let Some(led) = ask.table().and_then(|table| Led::of(here, table)) else {
+    let is_current = |led: &Led| led.table.archiving.is_some_and(|it| it.since.get() >= ask.since);
+    let Some(led) = ask.table().and_then(|table| Led::of(here, table)).filter(is_current) else {
         return Answer::default();
     };
     let mut proofs = Vec::new();
@@ -300,7 +307,7 @@ pub async fn window(
         Freshness::AsItIs => true,
         Freshness::Now => status.has(wanted) || status.problem.is_some(),
     };
-    let ask = Ask::about(table.id).wanting(wanted);
+    let ask = Ask::about(table).wanting(wanted);
     let status = ask_until(here, &ask, here.now() + WINDOW_TIME, is_enough).await;
     Some(Window::of(here, start, &status))
 }

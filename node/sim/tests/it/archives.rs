@@ -18,6 +18,14 @@ fn archives_of_clusters_find_nothing() {
     campaign("clusters", 100, Plan::archived_cluster);
 }
 
+/// A node whose catalog was behind answered for the time before recovery was disabled, and a backup got an instant in the gap.
+#[test]
+fn a_backup_counts_no_answer_about_an_earlier_time_in_the_archive() {
+    if let Err(failure) = run(&Plan::archived_cluster(2_590)) {
+        panic!("{failure}");
+    }
+}
+
 /// Ten weeks for each of `STATOR_CASES`, and a year at most: that takes a minute for each seed. A replay needs the same number.
 #[test]
 fn day_after_day_the_window_and_all_backups_restore_and_nothing_else_is_kept() {
