@@ -81,10 +81,10 @@ cluster: ## Start a Kubernetes cluster of three zones with what is built here (C
 	@$(STAGE) cluster e2e/cluster/up
 	@$(STAGE) install e2e/cluster/install $(PROFILE)
 
-# Those that take long are left to `make accept`.
-TESTS ?= --skip accept::
+# Those that take long are left to `make accept`: with them, CI needs more than its 90 minutes on a slow machine.
+TESTS ?= --skip accept:: --skip chart:: --skip claims:: --skip deletion:: --skip mirrors:: --skip nodes_come_and_go
 .PHONY: e2e
-e2e: ## Run the tests on that cluster
+e2e: ## Run the shorter tests on that cluster (TESTS= for all)
 	@$(STAGE) e2e e2e/cluster/test $(TESTS)
 
 .PHONY: cluster-down
