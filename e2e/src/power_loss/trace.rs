@@ -113,6 +113,22 @@ impl Trace {
         Self { bytes }
     }
 
+    /// The trace of a process that still runs: without a last record that is not whole yet.
+    ///
+    /// # Panics
+    /// If the bytes are no trace.
+    pub fn so_far(mut bytes: Vec<u8>) -> Self {
+        let mut whole = 0;
+        while let Some(header) = bytes.get(whole..whole + HEADER)
+            && let end = whole + index(Header::read(header).length)
+            && end <= bytes.len()
+        {
+            whole = end;
+        }
+        bytes.truncate(whole);
+        Self { bytes }
+    }
+
     /// All records in order.
     ///
     /// # Panics

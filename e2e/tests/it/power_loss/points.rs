@@ -10,6 +10,8 @@ use stator_e2e::power_loss::{Operation, Record};
 /// Between its own sync of the newest journal and that of the engine the store does nothing; records of
 /// other threads may come between them.
 const RIGHT_AFTER: usize = 6;
+/// What a table takes in a manifest: its id, its checksum with the type of that, and a sequence number.
+const LISTED_BYTES: u64 = 33;
 
 /// A moment in the life of the files at which it is worth to crash. The cut is right after it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -80,6 +82,7 @@ enum Role {
     Spare,
     Journal,
     Table { keyspace: String },
+    Manifest { keyspace: String },
     Current { keyspace: String },
     Other,
 }
@@ -93,6 +96,9 @@ fn role(path: &str) -> Role {
         ["store", name] if name.ends_with(".jnl") => Role::Journal,
         ["store", "keyspaces", id, "tables", _] => Role::Table { keyspace: (*id).to_owned() },
         ["store", "keyspaces", id, "current"] => Role::Current { keyspace: (*id).to_owned() },
+        ["store", "keyspaces", id, name] if name.starts_with('v') => {
+            Role::Manifest { keyspace: (*id).to_owned() }
+        }
         _ => Role::Other,
     }
 }
@@ -103,8 +109,11 @@ struct Tables {
     live: BTreeSet<String>,
     /// Those that no manifest lists yet.
     new: usize,
-    /// Whether the manifest that counts lists fewer than the one before, and no other ones.
-    dropped: bool,
+    /// The lengths of the manifest that counts, and of the one that was written last.
+    current_bytes: u64,
+    next_bytes: u64,
+    /// Those that were there at the last drop. The next of them that is removed is a dropped one.
+    before_drop: BTreeSet<String>,
 }
 
 #[derive(Debug, Default)]
@@ -170,6 +179,9 @@ impl Finder {
             }
             Role::Segment => self.note(Point::LogWrite, at),
             Role::Journal => self.note(Point::StoreWrite, at),
+            Role::Manifest { keyspace } => {
+                self.keyspaces.entry(keyspace).or_default().next_bytes = offset + data.len() as u64;
+            }
             Role::Log | Role::Spare | Role::Table { .. } | Role::Current { .. } | Role::Other => {}
         }
     }
@@ -191,7 +203,11 @@ impl Finder {
                 }
             }
             Role::Table { .. } => self.note(Point::TableWritten, at),
-            Role::Log | Role::Spare | Role::Current { .. } | Role::Other => {}
+            Role::Log
+            | Role::Spare
+            | Role::Manifest { .. }
+            | Role::Current { .. }
+            | Role::Other => {}
         }
     }
 
@@ -211,15 +227,15 @@ impl Finder {
         }
     }
 
-    /// A manifest without new tables that follows one that lists some drops tables, or moves them to
-    /// another level; which of the two shows when one is removed.
+    /// A manifest without new tables drops some if it is shorter by one. Else it moves them to another level.
     fn switched(&mut self, at: usize, keyspace: String) {
         let tables = self.keyspaces.entry(keyspace).or_default();
-        tables.dropped = tables.new == 0 && !tables.live.is_empty();
-        tables.new = 0;
-        let point = if tables.dropped { Point::TablesDropped } else { Point::ManifestSwitched };
-        if !tables.live.is_empty() {
-            self.note(point, at);
+        let before = std::mem::replace(&mut tables.current_bytes, tables.next_bytes);
+        if std::mem::take(&mut tables.new) > 0 {
+            self.note(Point::ManifestSwitched, at);
+        } else if tables.current_bytes + LISTED_BYTES <= before {
+            tables.before_drop.clone_from(&tables.live);
+            self.note(Point::TablesDropped, at);
         }
     }
 
@@ -228,7 +244,8 @@ impl Finder {
         if let Role::Table { keyspace } = role(path) {
             let tables = self.keyspaces.entry(keyspace).or_default();
             tables.live.remove(path);
-            if tables.dropped {
+            if tables.before_drop.contains(path) {
+                tables.before_drop.clear();
                 self.note(Point::TableRemoved, at);
             }
         }
@@ -275,21 +292,31 @@ mod tests {
     }
 
     #[test]
-    fn tables_that_a_manifest_lists_no_more_are_distinguished_from_new_ones() {
+    fn tables_that_a_manifest_lists_no_more_are_distinguished_from_new_and_moved_ones() {
         let (table, current) = ("store/keyspaces/4/tables/0", "store/keyspaces/4/current");
-        let switch = Operation::Rename { from: "store/keyspaces/4/tmp", to: current };
+        let listing = |tables: u64| {
+            vec![
+                Operation::Create { inode: 9, path: "store/keyspaces/4/v1" },
+                Operation::Write { inode: 9, offset: tables * LISTED_BYTES, data: b"end" },
+                Operation::Rename { from: "store/keyspaces/4/tmp", to: current },
+            ]
+        };
         let operations = [
-            switch.clone(),
-            Operation::Create { inode: 1, path: table },
-            switch.clone(),
-            switch,
-            Operation::Unlink { path: table },
+            vec![Operation::Create { inode: 1, path: table }],
+            listing(1),
+            // It is moved, and then dropped.
+            listing(1),
+            listing(0),
+            // The store flushes a marker before it removes the file.
+            vec![Operation::Create { inode: 2, path: "store/keyspaces/4/tables/1" }],
+            listing(1),
+            vec![Operation::Unlink { path: table }],
         ];
         let expected = [
-            (Point::ManifestSwitched, vec![2]),
-            (Point::TablesDropped, vec![3]),
-            (Point::TableRemoved, vec![4]),
+            (Point::ManifestSwitched, vec![3, 13]),
+            (Point::TablesDropped, vec![9]),
+            (Point::TableRemoved, vec![14]),
         ];
-        assert_eq!(found(&operations), expected);
+        assert_eq!(found(&operations.concat()), expected);
     }
 }

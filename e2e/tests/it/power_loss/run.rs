@@ -1,6 +1,7 @@
 //! A recorded run: a trace and the history of what clients saw meanwhile.
 
 use std::fs;
+use std::net::SocketAddr;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -11,6 +12,7 @@ use stator_e2e::random::Random;
 use stator_e2e::wait::eventually;
 use tempfile::TempDir;
 
+use super::points::{self, Point};
 use crate::traffic::{History, Load, Process};
 
 /// How much a run does.
@@ -26,7 +28,8 @@ impl Size {
     /// After how many records each process is killed; the last one is stopped properly, once clients
     /// have written so many bytes.
     fn lives(self, random: &mut Random) -> Vec<Life> {
-        let killed = |records| Life { kill_after: Some(records), bytes: u64::MAX };
+        let killed =
+            |records| Life { kill_after: Some(records), bytes: u64::MAX, drops_files: false };
         let mut first_start = || killed(2 + random.below(250));
         let mut lives = match self {
             Self::Full => vec![first_start(), first_start()],
@@ -38,7 +41,7 @@ impl Size {
             lives.push(killed(1_000 + random.below(9_000)));
         }
         let bytes = if self == Self::Full { 80 << 20 } else { 2 << 20 };
-        lives.push(Life { kill_after: None, bytes });
+        lives.push(Life { kill_after: None, bytes, drops_files: self == Self::Full });
         lives
     }
 }
@@ -47,6 +50,8 @@ impl Size {
 struct Life {
     kill_after: Option<u64>,
     bytes: u64,
+    /// It is not stopped before a file of a deleted table was removed.
+    drops_files: bool,
 }
 
 /// A run.
@@ -111,6 +116,9 @@ async fn live(path: &Path, environment: &[(&'static str, PathBuf)], life: Life, 
                 process.ended().await;
                 assert!(life.kill_after.is_some(), "the node died:\n{}", process.log_tail());
             } else {
+                if life.drops_files {
+                    file_dropped(&path.join("trace"), process.address, load).await;
+                }
                 if life.kill_after.is_none() {
                     one_segment(&path.join("data/log")).await;
                 }
@@ -123,6 +131,16 @@ async fn live(path: &Path, environment: &[(&'static str, PathBuf)], life: Life, 
             assert!(killed && life.kill_after.is_some(), "traced, {refusal}");
         }
     }
+}
+
+/// Deletes tables until the store has removed a file of one. It does not if the table shares its file with another one.
+async fn file_dropped(trace: &Path, address: SocketAddr, load: &mut Load) {
+    eventually("a file of a deleted table to be removed", Duration::from_secs(120), async || {
+        load.drop_large_table(address).await.expect("the node runs");
+        let trace = Trace::so_far(fs::read(trace).expect("it can be read"));
+        points::find(&trace.records()).contains_key(&Point::TableRemoved).then_some(())
+    })
+    .await;
 }
 
 /// Waits until the log has let go of what the store has synced: a second after the last write.

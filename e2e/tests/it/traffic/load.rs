@@ -25,6 +25,8 @@ const KEYS: u64 = 12;
 
 /// How many tables one process makes and drops, at most.
 const PASSING_TABLES: u64 = 16;
+/// The store drops the files of a table with an item of so many bytes. A smaller table is deleted key by key.
+const LARGE_ITEM: usize = 20_000;
 
 /// How often to look whether a table has got where it should.
 const PAUSE: Duration = Duration::from_millis(5);
@@ -123,6 +125,13 @@ impl Load {
             self.writers.push(writer.expect("a writer found a defect"));
         }
         self.writers.sort_by_key(|writer| writer.id);
+    }
+
+    /// Makes and drops one more table with a large item.
+    pub(crate) async fn drop_large_table(&mut self, address: SocketAddr) -> io::Result<()> {
+        let mut connection = Connection::open(address).await?;
+        let name = passing_table(&self.shared, &mut connection, &mut self.passing, true).await?;
+        delete_table(&self.shared, &mut connection, &name).await
     }
 }
 
@@ -262,10 +271,7 @@ async fn churn(
     let mut connection = Connection::open(address).await?;
     for _ in 0..PASSING_TABLES {
         let next = shared.bytes.load(Ordering::SeqCst) + (enough.min(64 << 20) >> 4);
-        *passing += 1;
-        let name = format!("passing-{passing}");
-        create_table(shared, &mut connection, &name).await?;
-        write(shared, &mut connection, &name, "marker", 1, &[0]).await?;
+        let name = passing_table(shared, &mut connection, passing, random.one_in(2)).await?;
         if !random.one_in(3) {
             delete_table(shared, &mut connection, &name).await?;
         }
@@ -274,6 +280,21 @@ async fn churn(
         }
     }
     Ok(())
+}
+
+/// Makes the next table with one item, and returns its name.
+async fn passing_table(
+    shared: &Shared,
+    connection: &mut Connection,
+    passing: &mut u64,
+    is_large: bool,
+) -> io::Result<String> {
+    *passing += 1;
+    let (name, key) = (format!("passing-{passing}"), "marker");
+    let number = (1..u64::MAX).find(|number| (value(key, *number).len() > LARGE_ITEM) == is_large);
+    create_table(shared, connection, &name).await?;
+    write(shared, connection, &name, key, number.expect("values have all sizes"), &[0]).await?;
+    Ok(name)
 }
 
 /// The life of this table in the history.
