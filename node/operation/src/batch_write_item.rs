@@ -247,7 +247,11 @@ fn check_structure<'s>(
         );
     }
     for (number, write) in (1..).zip(writes) {
-        let path = format!("requestItems.{table}.member.{number}.member");
+        if violations.is_full() {
+            break;
+        }
+        // Not a string yet: the name is not checked, and may have megabytes.
+        let path = format_args!("requestItems.{table}.member.{number}.member");
         if let Some(PutRequest(None)) = write.put {
             violations.required::<()>(format!("{path}.putRequest.item"), None);
         }

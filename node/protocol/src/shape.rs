@@ -26,11 +26,18 @@ mod tests;
 
 pub use basic::{AnyList, AnyMap, Entries, Entry, Moment};
 
+/// Structures in all lists of a body together. No valid request comes near. Without a limit, each `{},` of 16 MB would take hundreds of
+/// bytes before any list is checked.
+const STRUCTURES: usize = 10_000;
+
 /// Something that a body may hold: what it is made of, and its text for anything else.
 ///
 /// Each `from_*` refuses by default. The `Err` of those from scalars is the text of a
 /// SerializationException.
 pub trait Shape: Sized {
+    /// Whether it is data, of which a list may have any number. All else is a structure of the API.
+    const IS_DATA: bool = false;
+
     /// The text for a JSON value of a kind that this is not made of.
     fn mismatch(found: JsonKind) -> String;
 
@@ -77,11 +84,14 @@ pub trait Shape: Sized {
 /// What a parse carries along: the first error of each class, and how deep in the document it is.
 #[derive(Debug, Default)]
 pub struct Scope {
-    mismatch: RefCell<Option<String>>,
+    /// What has ended the parse.
+    end: RefCell<Option<ApiError>>,
     value: RefCell<Option<ValueError>>,
     level: Cell<usize>,
     /// How many arrays and objects are open.
     depth: Cell<usize>,
+    /// How many structures the lists have so far.
+    structures: Cell<usize>,
     /// Whether values may be deeper than what is stored.
     takes_deep: Cell<bool>,
     is_far_too_deep: Cell<bool>,
@@ -92,8 +102,23 @@ pub struct Scope {
 impl Scope {
     /// Notes a value of the wrong kind; the parse must end with what this returns.
     pub fn mismatch<E: serde::de::Error>(&self, text: String) -> E {
-        self.mismatch.borrow_mut().get_or_insert(text);
-        E::custom("wrong kind of JSON value")
+        self.end(ApiError::serialization(text))
+    }
+
+    fn end<E: serde::de::Error>(&self, error: ApiError) -> E {
+        self.end.borrow_mut().get_or_insert(error);
+        E::custom("the body is refused")
+    }
+
+    /// Counts a structure in a list, and ends the parse at one too many.
+    fn count_structure<E: serde::de::Error>(&self) -> Result<(), E> {
+        self.structures.update(|count| count + 1);
+        if self.structures.get() <= STRUCTURES {
+            return Ok(());
+        }
+        Err(self.end(ApiError::validation(format!(
+            "The lists of this request have more than {STRUCTURES} members, which no operation takes: send smaller batches"
+        ))))
     }
 
     /// Notes an error of a value, unless there is one; the parse goes on.
@@ -176,19 +201,19 @@ impl Scope {
 ///
 /// # Errors
 /// SerializationException: without a message if the body is not JSON, else for the first JSON value
-/// of a wrong kind. ValidationException for an error of a value that no shape took for itself.
+/// of a wrong kind. ValidationException for too many structures, and for an error of a value that no shape took for itself.
 pub fn parse<T: Shape>(body: &[u8]) -> Result<T, ApiError> {
     let text = simdutf8::basic::from_utf8(body).map_err(|_| ApiError::unparsable())?;
     let scope = Scope::default();
     let mut json = serde_json::Deserializer::from_str(text);
     let parsed = Read::<T>::new(&scope).deserialize(&mut json);
     let parsed = parsed.and_then(|value| json.end().map(|()| value));
-    match (parsed, scope.mismatch.take()) {
+    match (parsed, scope.end.take()) {
         (Ok(value), None) => match scope.take_refusal() {
             None => Ok(value),
             Some(error) => Err(error.into()),
         },
-        (_, Some(text)) if is_json(body) => Err(ApiError::serialization(text)),
+        (_, Some(error)) if is_json(body) => Err(error),
         (_, _) => Err(ApiError::unparsable()),
     }
 }

@@ -299,6 +299,8 @@ impl Shape for AttributeMap {
 }
 
 impl Shape for AttributeValue {
+    const IS_DATA: bool = true;
+
     fn mismatch(found: JsonKind) -> String {
         found.instead_of_structure("AttributeValue")
     }
@@ -432,6 +434,8 @@ fn has_duplicates<T: Eq + Hash>(set: &[T]) -> bool {
 
 /// On the wire a number is a JSON string; a JSON number is a value of the wrong kind.
 impl Shape for Number {
+    const IS_DATA: bool = true;
+
     fn mismatch(found: JsonKind) -> String {
         found.instead_of_scalar("String")
     }
@@ -449,6 +453,8 @@ impl Shape for Number {
 struct Blob(Bytes);
 
 impl Shape for Blob {
+    const IS_DATA: bool = true;
+
     fn mismatch(found: JsonKind) -> String {
         match found {
             JsonKind::Array => "Unrecognized collection type class java.nio.ByteBuffer".to_owned(),

@@ -9,6 +9,8 @@ use super::{Name, Read, Scope, Shape, duplicate};
 use crate::JsonKind;
 
 impl Shape for String {
+    const IS_DATA: bool = true;
+
     fn mismatch(found: JsonKind) -> String {
         found.instead_of_scalar("String")
     }
@@ -100,6 +102,9 @@ impl<T: Shape> Shape for Vec<T> {
     fn from_array<'de, A: SeqAccess<'de>>(mut array: A, scope: &Scope) -> Result<Self, A::Error> {
         let mut elements = Self::new();
         while let Some(element) = array.next_element_seed(Read::new(scope))? {
+            if !T::IS_DATA {
+                scope.count_structure()?;
+            }
             elements.push(element);
         }
         Ok(elements)

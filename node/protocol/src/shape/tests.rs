@@ -132,3 +132,21 @@ fn no_depth_of_skipped_values_is_too_deep() {
     assert!(is_json(deep.as_bytes()));
     assert!(!is_json(deep.trim_end_matches('}').as_bytes()));
 }
+
+#[test]
+fn the_structures_of_all_lists_have_one_limit_and_data_has_none() {
+    let list = |element: &str, count| format!("[{}]", vec![element; count].join(","));
+    let two_lists =
+        |each| parse::<Vec<Vec<Input>>>(list(&list("{}", each), 2).as_bytes()).map(drop);
+    assert_eq!(two_lists(STRUCTURES / 2 - 1), Ok(()));
+    let text = "The lists of this request have more than 10000 members, which no operation takes: send smaller batches";
+    assert_eq!(two_lists(STRUCTURES / 2), Err(ApiError::validation(text)));
+
+    let texts: Vec<_> = (0..=STRUCTURES).map(|number| format!(r#""{number:08}""#)).collect();
+    let (set, values) = (format!("[{}]", texts.join(",")), list(r#"{"S":""}"#, STRUCTURES + 1));
+    for (name, data) in [("SS", &set), ("NS", &set), ("BS", &set), ("L", &values)] {
+        let value =
+            parse::<stator_model::AttributeValue>(format!(r#"{{"{name}":{data}}}"#).as_bytes());
+        assert_eq!(value.map(drop), Ok(()), "{name}");
+    }
+}
