@@ -45,6 +45,12 @@ const PATHS: Memory = Memory { base: 4 * MIB, each: 64 };
 /// A statement may be twice as long as an expression.
 const STATEMENTS: Memory = Memory { base: 8 * MIB, each: 128 };
 
+/// A batch that is refused is shown in its error. Up to 64 KB are read again for that, into a tree that is a hundred times as large.
+const BATCHES: Memory = Memory { base: 512 * KIB, each: 128 };
+
+/// The lists of a body may have 10,000 structures, each of some hundred bytes however short it is written.
+const STRUCTURES: Memory = Memory { base: 12 * MIB, each: 64 };
+
 /// Every target.
 pub static TARGETS: &[Target] = &[
     Target {
@@ -52,21 +58,21 @@ pub static TARGETS: &[Target] = &[
         about: "bodies of the operations on tables, from bytes to the answer of a catalog",
         run: targets::requests::control,
         seeds: Seeds::Requests(Kind::Control),
-        memory: Memory { base: 256 * KIB, each: 64 },
+        memory: STRUCTURES,
     },
     Target {
         name: "write-requests",
         about: "bodies of PutItem, UpdateItem, DeleteItem and BatchWriteItem, evaluated against items",
         run: targets::requests::write,
         seeds: Seeds::Requests(Kind::Write),
-        memory: Memory { base: 512 * KIB, each: 64 },
+        memory: BATCHES,
     },
     Target {
         name: "read-requests",
         about: "bodies of GetItem, BatchGetItem, Query and Scan, evaluated against tables",
         run: targets::requests::read,
         seeds: Seeds::Requests(Kind::Read),
-        memory: Memory { base: 512 * KIB, each: 64 },
+        memory: BATCHES,
     },
     Target {
         name: "statement-requests",

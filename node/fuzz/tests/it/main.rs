@@ -25,7 +25,9 @@ fn known(target: &Target) -> Vec<Vec<u8>> {
 #[test]
 fn known_inputs_and_changes_of_them_break_no_target_and_no_bound() {
     let cases = number("STATOR_CASES").unwrap_or(1);
-    let seed = number("STATOR_SEED").unwrap_or_else(|| fastrand::u64(..));
+    // Only long runs search for new findings. A short one fails for what has changed, and again when it is repeated.
+    let seed =
+        number("STATOR_SEED").unwrap_or_else(|| if cases > 1 { fastrand::u64(..) } else { 1 });
     for target in TARGETS {
         let mut engine = Engine::new(target, known(target), seed);
         let mut done = engine.replay();
@@ -75,6 +77,22 @@ fn a_batch_of_the_longest_statements_takes_memory_in_proportion_to_its_body() {
         let members = (0..25).map(member).collect::<Vec<_>>().join(",");
         let body = format!("BatchExecuteStatement\n{{\"Statements\":[{members}]}}");
         assert_eq!(Meter::new(target).run(body.as_bytes()), Ok(()), "{} bytes", body.len());
+    }
+}
+
+#[test]
+fn long_lists_of_empty_structures_take_memory_in_proportion_to_their_body() {
+    let target = Target::find("control-requests").expect("it is there");
+    for (operation, list) in [
+        ("CreateTable", "KeySchema"),
+        ("CreateTable", "GlobalSecondaryIndexes"),
+        ("UpdateTable", "GlobalSecondaryIndexUpdates"),
+    ] {
+        for count in [10_000, 300_000] {
+            let empty = vec!["{}"; count].join(",");
+            let body = format!("{operation}\n{{\"TableName\":\"plain\",\"{list}\":[{empty}]}}");
+            assert_eq!(Meter::new(target).run(body.as_bytes()), Ok(()), "{count} in {list}");
+        }
     }
 }
 
