@@ -160,14 +160,12 @@ impl Machine {
         Ok(())
     }
 
-    /// Notes that the store holds everything up to `index`; returns answers that are due.
-    pub(crate) fn applied(&mut self, index: LogIndex) -> Vec<Deferred> {
+    /// Notes that the store holds everything up to `index`; returns answers that are due, and the weight of what its overlays
+    /// have taken since the last call.
+    pub(crate) fn applied(&mut self, index: LogIndex) -> (Vec<Deferred>, usize) {
         match self {
-            Self::Catalog(machine) => machine.applied(index),
-            Self::Table(machine) => {
-                machine.applied(index);
-                Vec::new()
-            }
+            Self::Catalog(machine) => (machine.applied(index), 0),
+            Self::Table(machine) => (Vec::new(), machine.applied(index)),
         }
     }
 

@@ -5,14 +5,41 @@
 //! its command usable. A prefetch says up to which index its store had applied; if that is at or after
 //! [`Overlay::floor`], whatever was written since is still in here, so an item that is not in here was
 //! not written since.
+//!
+//! A node may lead thousands of partitions, so their overlays share one bound: see [`Generations`].
 
 use std::collections::{HashMap, VecDeque};
 
 use bytes::Bytes;
 use stator_model::LogIndex;
 
-/// Applied writes are remembered up to this weight in bytes, about.
+/// One overlay remembers applied writes up to this weight in bytes, about.
 const REMEMBERED_BYTES: usize = 4 << 20;
+
+/// Bounds all overlays of a node together. A generation ends when they have taken half of what they may remember. Then each
+/// forgets what was applied before that generation began. So an idle partition gives its memory up to busy ones.
+pub(crate) struct Generations {
+    /// The weight of a whole generation, and that of the current one.
+    whole: usize,
+    current: usize,
+}
+
+impl Generations {
+    /// For overlays that may remember so many bytes together.
+    pub(crate) const fn new(remembered: usize) -> Self {
+        Self { whole: remembered / 2, current: 0 }
+    }
+
+    /// Counts writes of this weight. Returns whether they end the generation.
+    pub(crate) const fn count(&mut self, weight: usize) -> bool {
+        self.current += weight;
+        let ends = self.current >= self.whole;
+        if ends {
+            self.current = 0;
+        }
+        ends
+    }
+}
 
 /// What the overlay says of a key.
 pub(crate) enum Seen<T> {
@@ -28,7 +55,12 @@ pub(crate) struct Overlay<T> {
     /// Writes in log order: what leaves first, once applied.
     order: VecDeque<Written>,
     weight: usize,
+    /// The weight of the writes that no generation has counted yet.
+    uncounted: usize,
     floor: LogIndex,
+    applied: LogIndex,
+    /// What was applied when the current generation began.
+    old: LogIndex,
 }
 
 struct Slot<T> {
@@ -45,7 +77,8 @@ struct Written {
 impl<T: Clone> Overlay<T> {
     /// An overlay that knows of no write; all up to `applied` are in the store.
     pub(crate) fn new(applied: LogIndex) -> Self {
-        Self { items: HashMap::new(), order: VecDeque::new(), weight: 0, floor: applied }
+        let (items, order) = (HashMap::new(), VecDeque::new());
+        Self { items, order, weight: 0, uncounted: 0, floor: applied, applied, old: applied }
     }
 
     /// What is known of `key`.
@@ -75,14 +108,30 @@ impl<T: Clone> Overlay<T> {
     pub(crate) fn insert(&mut self, index: LogIndex, key: Bytes, result: T, bytes: usize) {
         let weight = key.len() + bytes + 64;
         self.weight += weight;
+        self.uncounted += weight;
         self.order.push_back(Written { index, key: key.clone(), weight });
         self.items.insert(key, Slot { index, result });
     }
 
     /// Notes that everything up to `applied` is in the store; forgets the oldest of it if there is
-    /// much.
-    pub(crate) fn applied(&mut self, applied: LogIndex) {
-        while self.weight > REMEMBERED_BYTES
+    /// much. Returns the weight of the writes since the last call.
+    pub(crate) fn applied(&mut self, applied: LogIndex) -> usize {
+        self.applied = applied;
+        self.forget(applied, REMEMBERED_BYTES);
+        std::mem::take(&mut self.uncounted)
+    }
+
+    /// See [`Generations`].
+    pub(crate) fn end_generation(&mut self) {
+        self.forget(self.old, 0);
+        self.old = self.applied;
+        self.items.shrink_to(2 * self.items.len());
+        self.order.shrink_to(2 * self.order.len());
+    }
+
+    /// Forgets the oldest writes up to `applied`, until no more than this weight is left.
+    fn forget(&mut self, applied: LogIndex, left: usize) {
+        while self.weight > left
             && let Some(written) = self.order.pop_front_if(|written| written.index <= applied)
         {
             self.weight -= written.weight;
@@ -148,7 +197,21 @@ mod tests {
         let mut overlay = Overlay::new(LogIndex::new(0));
         insert(&mut overlay, 1, b"a", Some(item(REMEMBERED_BYTES * 2)));
         overlay.applied(LogIndex::new(0));
+        overlay.end_generation();
+        overlay.end_generation();
         assert!(written(&overlay, b"a").is_some());
+    }
+
+    #[test]
+    fn an_applied_write_stays_for_a_whole_generation_and_leaves_no_memory_behind() {
+        let mut overlay = Overlay::new(LogIndex::new(0));
+        insert(&mut overlay, 1, b"a", Some(item(10)));
+        overlay.applied(LogIndex::new(1));
+        overlay.end_generation();
+        assert_eq!((written(&overlay, b"a"), overlay.floor().get()), (Some(Some(11)), 0));
+        overlay.end_generation();
+        assert_eq!((written(&overlay, b"a"), overlay.floor().get()), (None, 1));
+        assert_eq!((overlay.items.capacity(), overlay.order.capacity()), (0, 0));
     }
 
     #[test]

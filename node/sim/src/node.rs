@@ -167,6 +167,7 @@ impl Node {
             segments: (plan.segment_bytes, plan.first_segment_bytes),
             persist_every: Duration::from_millis(plan.persist_every),
             keep: plan.keep,
+            remember: plan.remember,
             sleep_after: Duration::from_millis(plan.sleep_after),
             repair_after: plan.repair_after.map(Duration::from_millis),
             longest_entry: plan.longest_entry,

@@ -1,6 +1,6 @@
 //! What a run will be like: everything that is drawn from the seed before it begins.
 
-use stator_replica::{KEEP, LONGEST_ENTRY};
+use stator_replica::{KEEP, LONGEST_ENTRY, REMEMBER};
 
 pub use self::archive::{ArchivePlan, Faults};
 pub use self::regions::{RegionsPlan, ReplicationPlan};
@@ -65,6 +65,8 @@ pub struct Plan {
     pub behind: (u64, u64),
     /// Bytes that are kept for slow followers: one that needs more is sent a snapshot.
     pub keep: u64,
+    /// Bytes of applied writes that the leaders of a node remember. With few, commands have to read their items again.
+    pub remember: usize,
     /// How long nothing happens in a group before it sleeps, in milliseconds.
     pub sleep_after: u64,
     /// How long a node may be silent before others take its place, in milliseconds.
@@ -267,6 +269,7 @@ impl Plan {
             pressure: if random.chance(1, 2) { random.within(1, 3) } else { 0 },
             behind: (random.within(10, 200), random.within(200, 20_000)),
             keep: KEEP,
+            remember: if seed % 8 == 4 { 200 } else { REMEMBER },
             sleep_after: 10_000,
             repair_after: None,
             clock_jumps: random.chance(1, 3),

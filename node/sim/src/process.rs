@@ -97,6 +97,8 @@ pub struct Machine {
     pub limits: Limits,
     /// Bytes that are kept for slow followers.
     pub keep: u64,
+    /// Bytes of applied writes that its leaders remember.
+    pub remember: usize,
     /// How long nothing happens in a group before it sleeps.
     pub sleep_after: Duration,
     /// How long a node may be silent before others take its place.
@@ -233,7 +235,8 @@ impl Process {
     ) -> Result<(Self, LogId), Death> {
         let Machine { disk, engine, around, expect, new_id, segments, persist_every, .. } = machine;
         let Machine { limits, dies_at, forming, founders: nodes, joined, .. } = machine;
-        let Machine { seed, keep, sleep_after, repair_after, longest_entry, .. } = machine;
+        let Machine { seed, keep, remember, sleep_after, repair_after, longest_entry, .. } =
+            machine;
         disk.enter(Phase::Open);
         let (segment_bytes, first_segment_bytes) = segments;
         let options = Options { segment_bytes, first_segment_bytes, expect, new_id };
@@ -251,6 +254,7 @@ impl Process {
             nodes,
             joined,
             keep,
+            remember,
             sleep_after,
             repair_after,
             longest_entry,

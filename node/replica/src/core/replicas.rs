@@ -17,6 +17,7 @@ use crate::event::{
 use crate::feed::FeedRequest;
 use crate::group::{Advance, Fault, Group, Incoming, Members};
 use crate::machine::{CatalogMachine, Configuration, Deferred, Machine, TableMachine};
+use crate::overlay::Generations;
 use crate::proof::{TICK, Waiter};
 use crate::split::SplitRequest;
 
@@ -30,6 +31,7 @@ pub(super) struct LocalReplicas {
     kept_bytes: u64,
     /// How many there may be.
     keep: u64,
+    generations: Generations,
     /// When the last tick was.
     ticked: Duration,
 }
@@ -66,14 +68,15 @@ impl Turns {
 }
 
 impl LocalReplicas {
-    /// None yet. Entries that are kept for slow followers may have so many bytes.
-    pub(super) fn new(keep: u64, now: Duration) -> Self {
+    /// None yet. Entries that are kept for slow followers may have `keep` bytes, and applied writes in overlays `remember`.
+    pub(super) fn new(keep: u64, remember: usize, now: Duration) -> Self {
         Self {
             all: BTreeMap::new(),
             turns: Turns::default(),
             behind: BTreeSet::new(),
             kept_bytes: 0,
             keep,
+            generations: Generations::new(remember),
             ticked: now,
         }
     }
@@ -348,7 +351,7 @@ impl LocalReplicas {
         let Advance { leads, settled } = group.applied(index);
         self.kept_bytes = self.kept_bytes + group.kept_bytes() - kept;
         machine.settle(settled);
-        let settled = machine.applied(index);
+        let (settled, written) = machine.applied(index);
         let serves_anew = match (state, &mut *machine) {
             (Some(state), machine) if leads => {
                 machine.lead(state, group.handle());
@@ -365,6 +368,7 @@ impl LocalReplicas {
             self.turns.active.insert(partition);
         }
         self.bound_kept();
+        self.bound_overlays(written);
         Some(AppliedEntries { settled, serves_anew })
     }
 
@@ -389,6 +393,18 @@ impl LocalReplicas {
             }
         }
         release
+    }
+
+    /// Overlays have taken writes of this weight. Lets the oldest go if that ends a generation.
+    fn bound_overlays(&mut self, written: usize) {
+        if !self.generations.count(written) {
+            return;
+        }
+        for replica in self.all.values_mut() {
+            if let Machine::Table(machine) = &mut replica.machine {
+                machine.end_generation();
+            }
+        }
     }
 
     /// Lets the oldest of the entries go that are kept for slow followers only, if they are too many.

@@ -49,6 +49,9 @@ pub struct Forming {
 /// The default of [`keep`](Start::keep).
 pub const KEEP: u64 = 64 << 20;
 
+/// The default of [`remember`](Start::remember).
+pub const REMEMBER: usize = 16 << 20;
+
 /// The default of [`sleep_after`](Start::sleep_after).
 pub const SLEEP_AFTER: Duration = Duration::from_secs(10);
 
@@ -68,6 +71,9 @@ pub struct Start<'a> {
     /// Bytes of entries that are kept for slow followers only, of all groups together. One that needs more is
     /// sent a snapshot.
     pub keep: u64,
+    /// Bytes of applied writes that all leaders together remember. A command reads its item again if it did so before a write that
+    /// its partition has forgotten.
+    pub remember: usize,
     /// How long nothing happens in a group of several members before it sleeps.
     pub sleep_after: Duration,
     /// How long the leader of the catalog may get nothing from a node before others take its place; `None`: for ever.
@@ -159,7 +165,7 @@ impl Core {
     /// If log and store do not fit each other, or hold what does not decode.
     pub fn start(start: Start<'_>) -> Result<Self, StartError> {
         let Start { recovered, engine, forming, nodes, joined, now, seed, .. } = start;
-        let Start { keep, sleep_after, repair_after, longest_entry, .. } = start;
+        let Start { keep, remember, sleep_after, repair_after, longest_entry, .. } = start;
         let idle_ticks = u32::try_from(sleep_after.as_millis() / TICK.as_millis());
         let idle_ticks = idle_ticks.unwrap_or(u32::MAX);
         let settings = GroupSettings { seed, idle_ticks, longest_entry };
@@ -168,7 +174,7 @@ impl Core {
         let unused = engine.tablets()?.into_iter().filter(|id| !named.contains(id)).collect();
         let mut core = Self {
             node: forming.node,
-            replicas: LocalReplicas::new(keep, now),
+            replicas: LocalReplicas::new(keep, remember, now),
             factory: ReplicaFactory::new(recovered.start, settings, start.changes),
             log: LogTasks::new(recovered.destroyed),
             to_peers: PeerBatches::default(),

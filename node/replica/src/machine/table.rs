@@ -321,11 +321,20 @@ impl TableMachine {
         }
     }
 
-    pub(super) fn applied(&mut self, index: LogIndex) {
+    /// Returns the weight of what the overlays have taken since the last call.
+    pub(super) fn applied(&mut self, index: LogIndex) -> usize {
+        let Some(Leading { overlay, collections, last_writes, .. }) = &mut self.leading else {
+            return 0;
+        };
+        overlay.applied(index) + collections.applied(index) + last_writes.applied(index)
+    }
+
+    /// See [`Generations`](crate::overlay::Generations).
+    pub(crate) fn end_generation(&mut self) {
         if let Some(leading) = &mut self.leading {
-            leading.overlay.applied(index);
-            leading.collections.applied(index);
-            leading.last_writes.applied(index);
+            leading.overlay.end_generation();
+            leading.collections.end_generation();
+            leading.last_writes.end_generation();
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use stator_model::{LogIndex, Timestamp};
 use stator_operation::Operation;
-use stator_replica::{Answer, NotDone, Prefetched};
+use stator_replica::{Answer, NotDone, Prefetched, REMEMBER};
 
 use crate::rig::{Rig, Slot, highest, is_done, is_open};
 
@@ -93,6 +93,30 @@ fn an_item_read_before_the_overlays_memory_is_to_be_read_again() {
     rig.settle();
     assert_eq!(refused(&answer), NotDone::PrefetchTooOld);
     assert_eq!(rig.stored("k"), None);
+}
+
+#[test]
+fn an_idle_partition_forgets_its_writes_once_others_have_written_much() {
+    let mut rig = Rig::with_table();
+    rig.create_table("busy");
+    let [early, late] = ["early", "late"].map(|key| {
+        let command = rig.put_command(key, "2");
+        (rig.prefetch(&command), command)
+    });
+    rig.put("early", "1");
+    rig.put("late", "1");
+    let large = "x".repeat(256 << 10);
+    let mut submit_after = |bytes: usize, (stale, command)| {
+        for _ in 0..bytes / large.len() {
+            rig.put_on("busy", "k", &large);
+            rig.settle();
+        }
+        let answer = rig.submit(command, stale);
+        rig.settle();
+        answer
+    };
+    assert_eq!(old_value(&submit_after(REMEMBER / 2, early)).as_deref(), Some("1"));
+    assert_eq!(refused(&submit_after(REMEMBER / 2, late)), NotDone::PrefetchTooOld);
 }
 
 #[test]

@@ -15,8 +15,8 @@ use stator_model::{
 use stator_operation::{ItemCommand, ItemWork, Operation, Request, ServiceInfo};
 use stator_replica::{
     Answer, Applier, ApplyTask, CatalogAnswer, CatalogRequest, ChangeLimits, Core, Event, Forming,
-    KEEP, LONGEST_ENTRY, LogTask, Now, Output, Pace, Prefetched, Published, ReplicaHandle, Round,
-    SLEEP_AFTER, Start, WriteRequest, prefetch, read, read_item,
+    KEEP, LONGEST_ENTRY, LogTask, Now, Output, Pace, Prefetched, Published, REMEMBER,
+    ReplicaHandle, Round, SLEEP_AFTER, Start, WriteRequest, prefetch, read, read_item,
 };
 use stator_store::state::PartitionState;
 use stator_store::{Engine, MemoryEngine, keys};
@@ -323,6 +323,7 @@ pub(crate) fn start(
         nodes: Vec::new(),
         joined: None,
         keep: KEEP,
+        remember: REMEMBER,
         sleep_after: SLEEP_AFTER,
         repair_after: None,
         longest_entry: LONGEST_ENTRY,

@@ -96,6 +96,7 @@ impl Member {
             nodes,
             joined,
             keep,
+            remember: stator_replica::REMEMBER,
             sleep_after,
             longest_entry: LONGEST_ENTRY,
             changes: ChangeLimits::default(),

@@ -9,7 +9,9 @@ use std::time::Duration;
 use stator_catalog::NewNode;
 use stator_log::{Log, MemoryDir, RealDir, Recovered};
 use stator_model::{NodeId, ReplicaId};
-use stator_replica::{ChangeLimits, Core, Forming, KEEP, LONGEST_ENTRY, SLEEP_AFTER, Start};
+use stator_replica::{
+    ChangeLimits, Core, Forming, KEEP, LONGEST_ENTRY, REMEMBER, SLEEP_AFTER, Start,
+};
 use stator_store::{Engine, FjallEngine, MemoryEngine};
 
 use super::Error;
@@ -177,6 +179,7 @@ impl Disk {
             nodes,
             joined,
             keep: KEEP,
+            remember: REMEMBER,
             sleep_after: SLEEP_AFTER,
             repair_after: repair.after,
             longest_entry: LONGEST_ENTRY,
