@@ -161,10 +161,10 @@ impl Requests {
     }
 
     /// BatchWriteItem of puts of these items.
-    pub fn put_batch(&mut self, numbers: std::ops::Range<u64>) -> &[u8] {
+    pub fn put_batch(&mut self, table: &str, numbers: std::ops::Range<u64>) -> &[u8] {
         self.make("BatchWriteItem", |body| {
             body.extend_from_slice(b"\"RequestItems\":{\"");
-            body.extend_from_slice(TABLE.as_bytes());
+            body.extend_from_slice(table.as_bytes());
             body.extend_from_slice(b"\":[");
             for number in numbers.clone() {
                 if number > numbers.start {

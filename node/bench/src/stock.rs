@@ -61,10 +61,18 @@ impl Stock {
 /// # Errors
 /// If the server refuses for another reason, or takes no batch for too long.
 pub fn fill(fleet: &mut Fleet, items: u64) -> Result<()> {
+    fill_table(fleet, TABLE, items)
+}
+
+/// Like [`fill`], for any table.
+///
+/// # Errors
+/// As there.
+pub fn fill_table(fleet: &mut Fleet, table: &str, items: u64) -> Result<()> {
     let mut batches: Vec<u64> = (0..items / BATCH).collect();
     let mut progressed = clock::now();
     while !batches.is_empty() {
-        let fill = Fill { first: fleet.next(), batches, throttled: Mutex::default() };
+        let fill = Fill { table, first: fleet.next(), batches, throttled: Mutex::default() };
         fleet.closed(Until::Requests(fill.batches.len() as u64), &fill)?;
         batches = fill.throttled.into_inner().unwrap_or_else(PoisonError::into_inner);
         if batches.len() < fill.batches.len() {
@@ -81,24 +89,25 @@ pub fn fill(fleet: &mut Fleet, items: u64) -> Result<()> {
 }
 
 /// Writes batches, given by their numbers.
-struct Fill {
+struct Fill<'t> {
+    table: &'t str,
     /// The number of the request for the first of them.
     first: u64,
     batches: Vec<u64>,
     throttled: Mutex<Vec<u64>>,
 }
 
-impl Fill {
+impl Fill<'_> {
     fn batch(&self, request: u64) -> u64 {
         let at = usize::try_from(request - self.first).ok();
         *at.and_then(|at| self.batches.get(at)).expect("there is a request for each batch")
     }
 }
 
-impl Work for Fill {
+impl Work for Fill<'_> {
     fn request<'a>(&self, number: u64, requests: &'a mut Requests) -> &'a [u8] {
         let batch = self.batch(number);
-        requests.put_batch(batch * BATCH..(batch + 1) * BATCH)
+        requests.put_batch(self.table, batch * BATCH..(batch + 1) * BATCH)
     }
 
     fn check(&self, number: u64, reply: &Response<'_>, _scratch: &mut Vec<u8>) -> Result<()> {

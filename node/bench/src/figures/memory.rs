@@ -1,8 +1,12 @@
 //! How much memory items take beside the caches that were asked for.
 
 use crate::bench::Bench;
+use crate::dynamo::Session;
 use crate::error::Result;
 use crate::figure::{Basis, Figure, Goal, Row};
+use crate::load::Fleet;
+use crate::proc::resident;
+use crate::stock;
 
 /// See the module.
 pub const FIGURE: Figure = Figure {
@@ -10,7 +14,8 @@ pub const FIGURE: Figure = Figure {
     title: "Resident memory",
     how: "A node is filled with items of 1 KB by BatchWriteItem from 8 connections, and left alone until \
           it has nothing to do. From its resident memory, the write buffer (128 MiB) and the block cache \
-          (64 MiB) that it is configured with are subtracted, and the rest is divided by the items.",
+          (64 MiB) that it is configured with are subtracted, and the rest is divided by the items. Another node \
+          gets 200 tables of 5,000 items, one after the other.",
     run,
 };
 
@@ -18,6 +23,7 @@ const MIB: f64 = 1024.0 * 1024.0;
 /// What `stator-node dev` is configured with.
 const WRITE_BUFFER_MIB: f64 = 128.0;
 const BLOCK_CACHE_MIB: f64 = 64.0;
+const TABLES: usize = 200;
 
 fn run(bench: &Bench) -> Result<Vec<Row>> {
     let stock = bench.stock()?;
@@ -47,5 +53,27 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
         .noted("a bound from above: all that came with the items"),
         Row::single("an empty node", "MiB", Basis::Memory, empty)
             .held_to(Goal::at_most(25.0, 60.0)),
+        Row::single(
+            "many tables / write buffer and block cache",
+            "x",
+            Basis::Memory,
+            with_many_tables(bench)? / caches,
+        )
+        .held_to(Goal::at_most(1.0, 2.0)),
     ])
+}
+
+/// Resident mebibytes of a node whose items are spread over many partitions.
+fn with_many_tables(bench: &Bench) -> Result<f64> {
+    let node = bench.node_on_both(&bench.fresh("memory"))?;
+    let mut session = Session::open(node.address())?;
+    let mut fleet = Fleet::open(node.address(), 8, 0)?;
+    for number in 0..TABLES {
+        let table = format!("table-{number}");
+        session.create_table(&table)?;
+        stock::fill_table(&mut fleet, &table, bench.scale.choose(1_000, 5_000, 5_000))?;
+    }
+    stock::settle(node.pid())?;
+    let bytes = resident(node.pid())?;
+    node.stop().map(|()| bytes as f64 / MIB)
 }
