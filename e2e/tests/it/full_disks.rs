@@ -3,6 +3,7 @@
 use std::fmt::Debug;
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::types::{AttributeValue, StreamSpecification, StreamViewType};
@@ -12,6 +13,7 @@ use stator_e2e::disk::Disk;
 use stator_e2e::random::{Random, seed};
 use stator_e2e::run::{cases, evidence, is_root};
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 
 const NODES: u8 = 3;
 const SIZE: &str = "1g";
@@ -169,6 +171,9 @@ async fn reads_and_deletes_go_on_when_the_disks_of_all_replicas_are_full() {
 
 /// Writes of a table whose stream holds the images before and after each.
 const STREAMED: u64 = 4_000;
+/// How long a write is sent again, and how far apart.
+const ROOM_WITHIN: Duration = Duration::from_secs(300);
+const BACK_OFF: Duration = Duration::from_millis(50);
 
 /// Replaces some items again and again. Returns how often there was no room.
 async fn replace(mut writer: Writer, mut random: Random) -> u64 {
@@ -176,12 +181,15 @@ async fn replace(mut writer: Writer, mut random: Random) -> u64 {
     for _ in 0..cases(STREAMED) / WRITERS as u64 {
         let id = AttributeValue::S(random.below(20).to_string());
         let value = value(&mut random);
+        let deadline = Instant::now() + ROOM_WITHIN;
         loop {
             match writer.put("Streamed", &id, &value).await {
                 Put::Done => break,
                 Put::NoRoom => refused += 1,
                 Put::Throttled => {}
             }
+            assert!(Instant::now() < deadline, "the nodes make no room");
+            tokio::time::sleep(BACK_OFF).await;
         }
     }
     refused

@@ -17,10 +17,9 @@
 //!   compactions pause (`pace`), and the space of deleted files comes back in steps (`deleted`).
 //! - A tablet that comes in order is written once, straight to tables (`ingest`).
 //! - What background work may need of the disk is known before it is too late (`room`).
-//! - Tablets are dropped and their space comes back (`reclaim`).
+//! - Tablets are dropped and their space comes back (`reclaim`). On a full disk, so does that of deleted keys (`rewrite`).
 //!
-//! Never calls `clear()` (what is ingested after it is lost at the next start) or `major_compact`
-//! (rewrites everything that is not deleted and holds off other compactions). After a failed write or sync
+//! Never calls `clear()` (what is ingested after it is lost at the next start). After a failed write or sync
 //! every later one fails: see [`Error::Poisoned`].
 
 use std::num::NonZeroUsize;
@@ -49,6 +48,7 @@ mod open;
 mod pace;
 mod persist;
 mod reclaim;
+mod rewrite;
 mod room;
 mod sealed;
 mod search;
@@ -239,6 +239,10 @@ impl Engine for FjallEngine {
 
     fn reclaim(&self) -> Result<usize> {
         reclaim::reclaim(self)
+    }
+
+    fn make_room(&self, spare: u64) -> Result<()> {
+        rewrite::make_room(self, spare)
     }
 
     fn tablets(&self) -> Result<Vec<TabletId>> {

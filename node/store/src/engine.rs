@@ -89,6 +89,17 @@ pub trait Engine: Send + Sync {
     /// If a write failed or the store is poisoned.
     fn drop_deleted(&self, tablet: TabletId, range: (&[u8], &[u8])) -> Result<()>;
 
+    /// Gives back the space of what is deleted or replaced, as far as that needs no more than `spare` bytes meanwhile. For a disk
+    /// that takes no new data: no compaction comes by itself there.
+    ///
+    /// May read gigabytes: call it from a thread of its own.
+    ///
+    /// # Errors
+    /// If a read or a write failed, or the store is poisoned.
+    fn make_room(&self, _spare: u64) -> Result<()> {
+        Ok(())
+    }
+
     /// The tablets that hold anything and were not dropped, in order.
     ///
     /// # Errors

@@ -55,6 +55,12 @@ impl Space {
         Some((free.saturating_sub(reserve), whole))
     }
 
+    /// Bytes that the store may write to make room; `None` if there is room. The rest is for what goes on meanwhile.
+    pub(super) fn spare_if_low(&self) -> Option<u64> {
+        let (free, reserve, _) = self.measure()?;
+        (free < reserve).then_some(free / 4)
+    }
+
     /// Bytes that are free, those of them that stay so, and all of the disk.
     fn measure(&self) -> Option<(u64, u64, u64)> {
         let disk = rustix::fs::statvfs(self.path.as_ref()?).ok()?;

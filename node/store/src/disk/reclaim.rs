@@ -138,19 +138,22 @@ pub(super) fn drop_in(engine: &FjallEngine, id: u8, prefixes: &BTreeSet<u64>) ->
     let tablets = prefixes.iter().map(|&prefix| TabletId { keyspace: id, prefix });
     engine.dropped.add(&tablets.collect::<Vec<_>>());
     drop_tables(engine, id, prefixes)?;
-    let mut marker = engine.db.batch();
-    marker.insert(keyspace, MARKER_KEY, MARKER_VALUE);
-    {
-        let _gate = engine.gate.enter();
-        engine.written(marker.commit())?;
-    }
+    mark(engine, keyspace)?;
     flush(engine, keyspace)?;
     forget_empty(engine, id, prefixes)?;
-    bury(engine)
+    bury(engine).map(drop)
+}
+
+/// Writes the marker.
+pub(super) fn mark(engine: &FjallEngine, keyspace: &Keyspace) -> Result<()> {
+    let mut marker = engine.db.batch();
+    marker.insert(keyspace, MARKER_KEY, MARKER_VALUE);
+    let _gate = engine.gate.enter();
+    engine.written(marker.commit())
 }
 
 /// Notes that this keyspace needs no journal that holds nothing but what its tables have.
-fn settle(engine: &FjallEngine, keyspace: &Keyspace) -> Result<()> {
+pub(super) fn settle(engine: &FjallEngine, keyspace: &Keyspace) -> Result<()> {
     engine.note.refresh()?;
     engine.note.settle(keyspace.id(), keyspace.tree.get_highest_persisted_seqno())
 }
@@ -191,7 +194,7 @@ pub(super) fn drop_deleted(
     let bounds = (full_key(tablet, start), full_key(tablet, end));
     if !drop_ranges(engine, tablet.keyspace, |keyspace| stretches(keyspace, &bounds))? {
         retire(engine, tablet.keyspace)?;
-        return bury(engine);
+        return bury(engine).map(drop);
     }
     let view = engine.view();
     let mut shown = view.scan(tablet, Bound::Included(start), Bound::Excluded(end));
@@ -201,7 +204,7 @@ pub(super) fn drop_deleted(
             batch.delete(tablet, &entry?.0);
         }
         if batch.writes().is_empty() {
-            return bury(engine);
+            return bury(engine).map(drop);
         }
         engine.commit_unchecked(batch)?;
     }
@@ -303,7 +306,7 @@ pub(super) fn flush(engine: &FjallEngine, keyspace: &Keyspace) -> Result<()> {
 }
 
 /// Has files go that compactions have left behind: only versions refer to them that no read needs.
-fn retire(engine: &FjallEngine, id: u8) -> Result<()> {
+pub(super) fn retire(engine: &FjallEngine, id: u8) -> Result<()> {
     let keyspace = engine.keyspace(id)?;
     let mut graves = engine.graveyard.0.lock().unwrap_or_else(PoisonError::into_inner);
     if graves.iter().any(|grave| grave.keyspace == id) {
@@ -319,17 +322,14 @@ fn retire(engine: &FjallEngine, id: u8) -> Result<()> {
 }
 
 /// Has time pass for fjall, so that it lets go of versions up to `until`, unless a read needs them.
-fn pass(engine: &FjallEngine, Grave { keyspace, until, .. }: &Grave) -> Result<()> {
+pub(super) fn pass(engine: &FjallEngine, keyspace: u8, until: SeqNo) -> Result<()> {
     let tracker = &engine.db.supervisor.snapshot_tracker;
     if tracker.get() <= until + 1 {
-        let mut marker = engine.db.batch();
-        marker.insert(engine.keyspace(*keyspace)?, MARKER_KEY, MARKER_VALUE);
-        let _gate = engine.gate.enter();
-        engine.written(marker.commit())?;
+        mark(engine, engine.keyspace(keyspace)?)?;
     }
     // It looks after so many reads have ended.
     for _ in 0..READS_A_LOOK {
-        if tracker.get_seqno_safe_to_gc() > *until {
+        if tracker.get_seqno_safe_to_gc() > until {
             break;
         }
         drop(tracker.open());
@@ -337,11 +337,11 @@ fn pass(engine: &FjallEngine, Grave { keyspace, until, .. }: &Grave) -> Result<(
     Ok(())
 }
 
-/// Lets go of dropped files that no version refers to any more, which deletes them.
-fn bury(engine: &FjallEngine) -> Result<()> {
+/// Lets go of dropped files that no version refers to any more, which deletes them. Returns whether that was all of them.
+pub(super) fn bury(engine: &FjallEngine) -> Result<bool> {
     let mut graves = engine.graveyard.0.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(last) = graves.iter().max_by_key(|grave| grave.until) {
-        pass(engine, last)?;
+        pass(engine, last.keyspace, last.until)?;
     }
     let safe = engine.db.supervisor.snapshot_tracker.get_seqno_safe_to_gc();
     let (cold, warm): (Vec<Grave>, Vec<Grave>) =
@@ -354,7 +354,7 @@ fn bury(engine: &FjallEngine) -> Result<()> {
         engine.written(freed.map_err(fjall::Error::from))?;
     }
     drop(cold);
-    Ok(())
+    Ok(graves.is_empty())
 }
 
 /// fjall has no condition to wait on, so this looks again after a while.

@@ -222,3 +222,41 @@ mod measure {
         slowest
     }
 }
+
+#[test]
+fn deleted_keys_make_room_without_new_data_if_the_rest_fits_and_no_read_needs_them() {
+    let (dir, engine) = store(options());
+    // Each table has keys of both, so none can be dropped as it is.
+    let both = [tablet(2, 1), tablet(2, 2)];
+    fill(&engine, &both, 20_000);
+    engine.drop_with_flush(&[tablet(2, 99)]).unwrap();
+    let delete_from = |first: u32| {
+        let mut batch = Batch::new();
+        for number in first..20_000 {
+            both.iter().for_each(|&tablet| batch.delete(tablet, &number.to_be_bytes()));
+        }
+        engine.commit(batch).unwrap();
+    };
+    let files = || {
+        let keyspaces = std::fs::read_dir(engine.path().join("keyspaces")).unwrap();
+        let files =
+            keyspaces.flat_map(|it| std::fs::read_dir(it.unwrap().path().join("tables")).unwrap());
+        files.map(|file| file.unwrap().metadata().unwrap().len()).sum::<u64>()
+    };
+    let after_making_room = |spare| engine.make_room(spare).map(|()| files()).unwrap();
+    let before = files();
+    delete_from(18_000);
+    assert_eq!(after_making_room(u64::MAX), before, "too little would come back");
+    let view = engine.snapshot().unwrap();
+    delete_from(5_000);
+    assert_eq!(after_making_room(16 * MIB), before, "a read needs them");
+    drop(view);
+    assert_eq!(after_making_room(8 * MIB), before, "the rest does not fit");
+    let after = after_making_room(16 * MIB);
+    assert!(after < 11 * MIB, "{after} of {before} bytes are left");
+
+    both.iter().for_each(|&tablet| check_filled(&engine, tablet, 5_000));
+    drop(engine);
+    let engine = FjallEngine::open(dir.path(), options()).unwrap();
+    both.iter().for_each(|&tablet| check_filled(&engine, tablet, 5_000));
+}

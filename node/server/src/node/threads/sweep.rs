@@ -1,4 +1,5 @@
-//! The thread that drops tablets without a replica, and clears what replicas have left in tablets of others.
+//! The thread that drops tablets without a replica, clears what replicas have left in tablets of others, and makes room on a full
+//! disk.
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -8,7 +9,7 @@ use stator_model::TabletId;
 use stator_replica::Clearing;
 use stator_store::Engine;
 
-use super::{describe, fail_stop};
+use super::{Space, describe, fail_stop};
 use crate::clock;
 use crate::slow::Steps;
 
@@ -21,6 +22,8 @@ const LOOK_EVERY: Duration = Duration::from_secs(10);
 
 /// The pause between two steps of clearing: they share the store with the writes of clients.
 const CLEAR_EVERY: Duration = Duration::from_millis(10);
+/// After an attempt to make room, the thread waits so many times as long as that took. It may have read much in vain.
+const RESTS: u32 = 9;
 
 /// What the core does not need any more.
 #[derive(Default)]
@@ -40,6 +43,7 @@ impl Unused {
 /// See the module.
 pub(super) struct SweepLoop {
     pub(super) engine: Arc<dyn Engine>,
+    pub(super) space: Arc<Space>,
     pub(super) inbox: Receiver<Unused>,
     pub(super) steps: Steps,
 }
@@ -48,8 +52,11 @@ impl SweepLoop {
     /// Runs until the core has ended.
     pub(super) fn run(self) {
         let (mut left, mut reclaimed, mut dropped) = (0, clock::running(), Duration::ZERO);
-        let mut unused = Unused::default();
+        let (mut unused, mut makes_room_at) = (Unused::default(), clock::running() + LOOK_EVERY);
         loop {
+            if clock::running() >= makes_room_at {
+                makes_room_at = self.make_room();
+            }
             let pause = if unused.parts.is_empty() { LOOK_EVERY } else { CLEAR_EVERY };
             let swept = match self.inbox.recv_timeout(pause) {
                 Ok(more) => {
@@ -86,6 +93,20 @@ impl SweepLoop {
                 }
             }
         }
+    }
+
+    /// Has the store make room if the disk takes no new data. Returns when to look again.
+    fn make_room(&self) -> Duration {
+        let began = clock::running();
+        match self.space.spare_if_low().map_or(Ok(()), |spare| self.engine.make_room(spare)) {
+            Ok(()) => {}
+            Err(error) if error.is_fatal() => fail_stop("the store could not make room", &error),
+            Err(error) => {
+                tracing::warn!(error = %describe(&error), "the store could not make room yet")
+            }
+        }
+        let now = clock::running();
+        now + LOOK_EVERY.max(now.saturating_sub(began) * RESTS)
     }
 
     /// Takes one step, unless the keyspace is behind: a write to it would hold up all others.
