@@ -269,7 +269,7 @@ impl Plan {
             pressure: if random.chance(1, 2) { random.within(1, 3) } else { 0 },
             behind: (random.within(10, 200), random.within(200, 20_000)),
             keep: KEEP,
-            remember: if seed % 8 == 4 { 200 } else { REMEMBER },
+            remember: Self::remembered(seed),
             sleep_after: 10_000,
             repair_after: None,
             clock_jumps: random.chance(1, 3),
@@ -282,6 +282,11 @@ impl Plan {
             is_contended: false,
         }
         .with_short_entries()
+    }
+
+    /// In one run of eight leaders remember hardly any writes.
+    pub(crate) const fn remembered(seed: u64) -> usize {
+        if seed % 8 == 4 { 200 } else { REMEMBER }
     }
 
     /// In one run of four entries are short, and items nearly as large as they allow.

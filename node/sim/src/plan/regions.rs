@@ -63,7 +63,9 @@ impl RegionsPlan {
         let is_patient = random.chance(1, 2);
         let replication = ReplicationPlan::drawn(&mut random, is_patient);
         let regions = if seed % 5 == 4 { 3 } else { 2 };
-        let clusters = (0..regions).map(|_| [(); 2].map(|()| cluster(&mut random, replication)));
+        let remember = Plan::remembered(seed);
+        let clusters = (0..regions)
+            .map(|_| [(); 2].map(|()| Plan { remember, ..cluster(&mut random, replication) }));
         Self {
             seed,
             clusters: clusters.collect(),
