@@ -9,7 +9,7 @@ use clap::{Parser, Subcommand};
 use rustix::time::{ClockId, clock_gettime};
 
 use crate::engine::Engine;
-use crate::{TARGETS, Target, corpus, seeds};
+use crate::{Bounds, TARGETS, Target, corpus, seeds};
 
 /// Inputs of fuzz targets: where they come from, and where they are kept
 #[derive(Debug, Parser)]
@@ -89,7 +89,9 @@ pub fn run(command: Command) -> io::Result<()> {
         }
         Command::Run { target, files } => {
             let inputs = files.iter().map(fs::read).collect::<io::Result<Vec<_>>>()?;
-            Engine::new(find(&target)?, inputs, 0).replay().map_err(io::Error::other)?;
+            Engine::new(find(&target)?, Bounds::MemoryAndTime, inputs, 0)
+                .replay()
+                .map_err(io::Error::other)?;
         }
     }
     Ok(())
@@ -131,7 +133,7 @@ fn words(target: &Target) -> io::Result<String> {
 fn stretch(target: &'static Target, folder: &Path, limit: Duration, seed: u64) -> io::Result<()> {
     let mut inputs = known(target)?;
     inputs.extend(files_in(folder)?);
-    let mut engine = Engine::new(target, inputs, seed);
+    let mut engine = Engine::new(target, Bounds::MemoryAndTime, inputs, seed);
     engine.replay().map_err(io::Error::other)?;
     let (began, replayed) = (monotonic(), engine.meter().inputs());
     for length in LENGTHS.iter().cycle() {

@@ -6,7 +6,7 @@ use std::panic::{self, AssertUnwindSafe};
 use fastrand::Rng;
 
 use crate::corpus::escape;
-use crate::{Finding, Meter, Target, mutate};
+use crate::{Bounds, Finding, Meter, Target, mutate};
 
 /// How long changed inputs may be.
 const LONGEST: usize = 4096;
@@ -44,8 +44,8 @@ fn shown(input: &[u8]) -> String {
 
 impl Engine {
     /// With these inputs to begin with.
-    pub fn new(target: &'static Target, known: Vec<Vec<u8>>, seed: u64) -> Self {
-        Self { meter: Meter::new(target), target, known, random: Rng::with_seed(seed) }
+    pub fn new(target: &'static Target, bounds: Bounds, known: Vec<Vec<u8>>, seed: u64) -> Self {
+        Self { meter: Meter::new(target, bounds), target, known, random: Rng::with_seed(seed) }
     }
 
     /// The meter of what was run.

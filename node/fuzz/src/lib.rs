@@ -27,5 +27,5 @@ mod targets;
 #[path = "../../operation/tests/it/world.rs"]
 mod world;
 
-pub use meter::{Finding, Meter};
+pub use meter::{Bounds, Finding, Meter};
 pub use target::{TARGETS, Target};

@@ -1,7 +1,7 @@
 //! Bounds of time and memory for every input.
 //!
 //! Memory is counted by the allocator, on the thread that runs the target. Time is that thread's CPU time:
-//! a busy machine does not make an input slow.
+//! a busy machine does not make an input slow. A slow machine does, so tests bound only memory.
 
 use std::time::Duration;
 
@@ -51,10 +51,20 @@ pub enum Finding {
     },
 }
 
+/// What an input may use too much of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Bounds {
+    /// The same input has the same result on every machine.
+    Memory,
+    /// For optimised builds, which search for slow inputs.
+    MemoryAndTime,
+}
+
 /// Runs a target and holds its inputs to their bounds.
 #[derive(Debug)]
 pub struct Meter {
     target: &'static Target,
+    bounds: Bounds,
     /// Picoseconds that a byte cost, of every input so far.
     costs: Histogram<u64>,
     /// The most of its allowance of memory that an input has used, in thousandths.
@@ -63,9 +73,9 @@ pub struct Meter {
 
 impl Meter {
     /// Of a target, before its first input.
-    pub fn new(target: &'static Target) -> Self {
+    pub fn new(target: &'static Target, bounds: Bounds) -> Self {
         let costs = Histogram::new(2).expect("two digits are allowed");
-        Self { target, costs, fullest: 0 }
+        Self { target, bounds, costs, fullest: 0 }
     }
 
     /// Inputs so far.
@@ -117,7 +127,7 @@ impl Meter {
     }
 
     fn allowed(&self, bytes: usize) -> Duration {
-        if self.costs.len() < SAMPLES {
+        if self.bounds == Bounds::Memory || self.costs.len() < SAMPLES {
             return Duration::MAX;
         }
         let median = self.costs.value_at_quantile(0.5);
@@ -159,7 +169,7 @@ mod tests {
         static GREEDY: Target = target(|input| {
             black_box(vec![0_u8; input.len() * 8]);
         });
-        let mut meter = Meter::new(&GREEDY);
+        let mut meter = Meter::new(&GREEDY, Bounds::Memory);
         assert_eq!(meter.run(&[0; 100]), Ok(()));
         let found = meter.run(&[0; 1000]);
         assert_eq!(found, Err(Finding::Memory { bytes: 1000, peak: 8000, allowed: 5024 }));
@@ -172,21 +182,25 @@ mod tests {
                 black_box(vec![0_u8; input.len()]);
             }
         });
-        assert_eq!(Meter::new(&TIDY).run(&[0; 1000]), Ok(()));
+        assert_eq!(Meter::new(&TIDY, Bounds::Memory).run(&[0; 1000]), Ok(()));
     }
 
     #[test]
-    fn an_input_that_is_far_slower_than_others_is_a_finding() {
+    fn an_input_that_is_far_slower_than_others_is_a_finding_only_if_time_is_bounded() {
         static SLOW_FOR_ONES: Target = target(|input| {
             // By the clock: how much a processor does in a while is its own affair.
             let spent = if input.first() == Some(&1) { SLOW * 10 } else { Duration::ZERO };
             let until = cpu_time() + spent;
             while cpu_time() < until {}
         });
-        let mut meter = Meter::new(&SLOW_FOR_ONES);
-        for _ in 0..SAMPLES {
-            assert_eq!(meter.run(&[0; 10]), Ok(()));
-        }
-        assert!(matches!(meter.run(&[1; 10]), Err(Finding::Time { bytes: 10, .. })));
+        let slow = |bounds| {
+            let mut meter = Meter::new(&SLOW_FOR_ONES, bounds);
+            for _ in 0..SAMPLES {
+                assert_eq!(meter.run(&[0; 10]), Ok(()));
+            }
+            meter.run(&[1; 10])
+        };
+        assert!(matches!(slow(Bounds::MemoryAndTime), Err(Finding::Time { bytes: 10, .. })));
+        assert_eq!(slow(Bounds::Memory), Ok(()));
     }
 }

@@ -10,10 +10,10 @@ use std::cell::RefCell;
 use clap::{CommandFactory, Parser};
 use libfuzzer_sys::fuzz_target;
 use stator_fuzz::cli::{self, Cli};
-use stator_fuzz::{Meter, TARGETS, Target};
+use stator_fuzz::{Bounds, Meter, TARGETS, Target};
 
 thread_local! {
-    static METER: RefCell<Meter> = RefCell::new(Meter::new(target()));
+    static METER: RefCell<Meter> = RefCell::new(Meter::new(target(), Bounds::MemoryAndTime));
 }
 
 fn target() -> &'static Target {

@@ -2,7 +2,7 @@
 //! an hour.
 
 use stator_fuzz::engine::Engine;
-use stator_fuzz::{Meter, TARGETS, Target, corpus, seeds};
+use stator_fuzz::{Bounds, Finding, Meter, TARGETS, Target, corpus, seeds};
 
 /// Changed inputs of each target, times `STATOR_CASES`.
 const CHANGES: u64 = 2_000;
@@ -22,6 +22,10 @@ fn known(target: &Target) -> Vec<Vec<u8>> {
     inputs
 }
 
+fn run(target: &'static Target, body: &str) -> Result<(), Finding> {
+    Meter::new(target, Bounds::Memory).run(body.as_bytes())
+}
+
 #[test]
 fn known_inputs_and_changes_of_them_break_no_target_and_no_bound() {
     let cases = number("STATOR_CASES").unwrap_or(1);
@@ -29,7 +33,7 @@ fn known_inputs_and_changes_of_them_break_no_target_and_no_bound() {
     let seed =
         number("STATOR_SEED").unwrap_or_else(|| if cases > 1 { fastrand::u64(..) } else { 1 });
     for target in TARGETS {
-        let mut engine = Engine::new(target, known(target), seed);
+        let mut engine = Engine::new(target, Bounds::Memory, known(target), seed);
         let mut done = engine.replay();
         for _ in 0..CHANGES * cases {
             done = done.and_then(|()| engine.change());
@@ -58,7 +62,7 @@ fn a_batch_of_long_projections_takes_memory_in_proportion_to_its_body() {
     let tables = tables.collect::<Vec<_>>().join(",");
     let body = format!("BatchGetItem\n{{\"RequestItems\":{{{tables}}}}}");
     let target = Target::find("read-requests").expect("it is there");
-    assert_eq!(Meter::new(target).run(body.as_bytes()), Ok(()), "{} bytes", body.len());
+    assert_eq!(run(target, &body), Ok(()), "{} bytes", body.len());
 }
 
 #[test]
@@ -76,7 +80,7 @@ fn a_batch_of_the_longest_statements_takes_memory_in_proportion_to_its_body() {
         assert!(member(25).len() < 8192, "it is parsed");
         let members = (0..25).map(member).collect::<Vec<_>>().join(",");
         let body = format!("BatchExecuteStatement\n{{\"Statements\":[{members}]}}");
-        assert_eq!(Meter::new(target).run(body.as_bytes()), Ok(()), "{} bytes", body.len());
+        assert_eq!(run(target, &body), Ok(()), "{} bytes", body.len());
     }
 }
 
@@ -91,7 +95,7 @@ fn long_lists_of_empty_structures_take_memory_in_proportion_to_their_body() {
         for count in [10_000, 300_000] {
             let empty = vec!["{}"; count].join(",");
             let body = format!("{operation}\n{{\"TableName\":\"plain\",\"{list}\":[{empty}]}}");
-            assert_eq!(Meter::new(target).run(body.as_bytes()), Ok(()), "{count} in {list}");
+            assert_eq!(run(target, &body), Ok(()), "{count} in {list}");
         }
     }
 }
