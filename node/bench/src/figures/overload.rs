@@ -19,8 +19,8 @@ pub const FIGURE: Figure = Figure {
     title: "Overload",
     how: "The peak is the rate of 64 connections that ask as fast as the node answers. A connection carries one \
           request at a time, so clients that ask for more open more: 3 and 10 times as many ask in the same way. \
-          Goodput is what is answered within a second. In turns peak, overload, peak. Between the last two, half the \
-          peak rate is asked by a schedule, until a tenth of a second has a p99 under 10 ms. Refusals are those \
+          Goodput is what is answered within a second. In turns peak, overload, peak. Between the last two, 64 threads \
+          ask by a schedule for half of what they can get, until a tenth of a second has a p99 under 10 ms. Refusals are those \
           of a table with one read unit.",
     run,
 };
@@ -48,6 +48,9 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
 fn overload(bench: &Bench, node: &Server, what: &str, work: &impl Work) -> Result<Vec<Row>> {
     let turn = Duration::from_secs(bench.scale.choose(1, 1, 5));
     let mut usual = Fleet::open(node.address(), CONNECTIONS, 1 << 32)?;
+    // A schedule needs a thread for each connection, and these cannot ask for as much as the peak.
+    let calm = usual.closed(Until::Elapsed(turn), work)?.rate() / 2.0;
+    say(&format!("{what}: {calm:.0}/s after an overload"));
     let (mut rows, mut pauses) = (Vec::new(), Vec::new());
     for times in TIMES {
         let mut many = Fleet::open(node.address(), times * CONNECTIONS, (times as u64) << 32)?;
@@ -55,7 +58,7 @@ fn overload(bench: &Bench, node: &Server, what: &str, work: &impl Work) -> Resul
         for _ in 0..bench.scale.pairs() {
             let outcome = many.round_robin(turn, work)?;
             let goodput = outcome.rate() * outcome.latency.quantile_below(PATIENCE_NANOS);
-            pauses.push(until_normal(&mut usual, before / 2.0, work)?);
+            pauses.push(until_normal(&mut usual, calm, work)?);
             let after = usual.round_robin(turn, work)?.rate();
             say(&format!(
                 "{what}, {times} times: {goodput:.0}/s between {before:.0} and {after:.0}"
