@@ -1,6 +1,6 @@
 //! What every figure needs: the binary, the cores, a place on disk, how much to do.
 
-use std::cell::{Cell, OnceCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::ffi::{OsStr, OsString};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ pub enum Scale {
     Quick,
     /// What a report is made of.
     Normal,
-    /// The sizes that the goals name.
+    /// Longer turns and larger tables.
     Full,
 }
 
@@ -61,6 +61,8 @@ pub struct Bench {
     dir: TempDir,
     stock: OnceCell<Stock>,
     folders: Cell<u32>,
+    /// Paths of [`Self::fresh`] that were not removed yet.
+    used: RefCell<Vec<PathBuf>>,
 }
 
 impl Bench {
@@ -78,14 +80,27 @@ impl Bench {
         let cores = Cores::choose()?;
         cores.become_client()?;
         let (stock, folders) = (OnceCell::new(), Cell::new(0));
-        Ok(Self { scale, cores, node, dir: made, stock, folders })
+        Ok(Self { scale, cores, node, dir: made, stock, folders, used: RefCell::default() })
     }
 
     /// A path for files that was not used before.
     pub fn fresh(&self, name: &str) -> PathBuf {
         let number = self.folders.get();
         self.folders.set(number + 1);
-        self.dir.path().join(format!("{number}-{name}"))
+        let path = self.dir.path().join(format!("{number}-{name}"));
+        self.used.borrow_mut().push(path.clone());
+        path
+    }
+
+    /// Removes the directories of servers, which must have ended, except that of [`Self::stock`]. Then it waits for the disk: what is
+    /// measured next would share it with their writes.
+    pub fn clear(&self) {
+        let is_stock = |path: &PathBuf| self.stock.get().is_some_and(|stock| stock.data == *path);
+        for path in self.used.take().into_iter().filter(|path| !is_stock(path)) {
+            // What is left goes with the directory of the run.
+            let _ = std::fs::remove_dir_all(path);
+        }
+        rustix::fs::sync();
     }
 
     /// Where files of this run are.

@@ -53,7 +53,7 @@ enum Command {
 const EXAMPLES: &str = "\
 Examples:
   stator-bench run --quick                 # a few minutes, to see large changes
-  stator-bench run                         # what docs/BENCHMARKS.md is made of (make bench)
+  stator-bench run                         # docs/BENCHMARKS.md (make bench): over an hour
   stator-bench run read-cpu scan           # two figures
   stator-bench run --full memory start     # a million items
   stator-bench versus ../before/stator-node  # this build beside an older one
@@ -86,7 +86,7 @@ struct Place {
     #[arg(long, conflicts_with = "full")]
     quick: bool,
 
-    /// The sizes and times that the goals name: about two hours
+    /// Longer turns and larger tables: about two hours
     #[arg(long)]
     full: bool,
 
@@ -218,6 +218,7 @@ impl<'a> Reporter<'a> {
         let rows = run(&self.bench)?;
         let seconds = clock::now().saturating_duration_since(began).as_secs_f64();
         let neighbours = neighbours.share()?;
+        self.bench.clear();
         self.report.figures.push(Measured { name, title, how, seconds, neighbours, rows });
         self.report.write_json(&self.place.out)?;
         self.report.write_page(&self.page)

@@ -28,14 +28,13 @@ pub mod work;
 
 use crate::figure::Figure;
 
-/// All figures.
+/// All figures. The last two take half of the time.
 pub const FIGURES: &[Figure] = &[
     peer::FIGURE,
     read_cpu::FIGURE,
     put_rate::FIGURE,
     put_latency::FIGURE,
     put_syncs::FIGURE,
-    steady::FIGURE,
     snapshot::FIGURE,
     overload::FIGURE,
     cores::FIGURE,
@@ -56,9 +55,10 @@ pub const FIGURES: &[Figure] = &[
     hot_item::FIGURE,
     memory::FIGURE,
     scan::FIGURE,
-    size::FIGURE,
     start::FIGURE,
     tables::FIGURE,
     replicated_writes::FIGURE,
     partitions::FIGURE,
+    steady::FIGURE,
+    size::FIGURE,
 ];

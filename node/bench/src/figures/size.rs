@@ -23,7 +23,7 @@ use crate::{clock, stock};
 pub const FIGURE: Figure = Figure {
     name: "size",
     title: "Ten times the items",
-    how: "Two nodes have 200,000 and 2 million items of 1 KB; with `--full` 1 and 10 million. The disk of the larger is \
+    how: "Two nodes have 1 and 10 million items of 1 KB. The disk of the larger is \
           looked at twice a second while it is filled, and at rest. In turns, 32 connections get 1,000 random items, \
           whose blocks fit the cache, get any, and put new ones. Then the larger is killed and started again.",
     run,
@@ -46,8 +46,8 @@ struct Filled {
 }
 
 fn run(bench: &Bench) -> Result<Vec<Row>> {
-    let (small, large) =
-        (fill(bench, bench.scale.items())?, fill(bench, TIMES * bench.scale.items())?);
+    let fewer = bench.scale.choose(50_000, 1_000_000, 1_000_000);
+    let (small, large) = (fill(bench, fewer)?, fill(bench, TIMES * fewer)?);
     let nodes = [bench.node(&small.data)?, bench.node(&large.data)?];
     let ([small_node, large_node], items) = (&nodes, [small.items, large.items]);
     let scans = scan_micros(large_node)? / scan_micros(small_node)?;
@@ -86,8 +86,6 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
         Row::single("disk at its peak / item bytes", "x", Basis::Count, share(large.peak))
             .held_to(Goal::at_most(1.6, 2.2)),
     ]);
-    // Later figures need the room.
-    let _ = [small, large].map(|filled| fs::remove_dir_all(filled.data));
     Ok(rows)
 }
 

@@ -25,7 +25,7 @@ pub const FIGURE: Figure = Figure {
     how: "64 connections in turns put a new item of 1 KB and get one of 50,000, in a table with point-in-time \
           recovery. After a third of the time it gets a global index. One node is asked as fast as it answers, \
           and its sustained rate is that of its slowest third. Another is asked by a schedule, and latency counts \
-          from when a request was due. Each for a minute, or for ten with `--full`. Meanwhile a thread of the client \
+          from when a request was due. Each for ten minutes. Meanwhile a thread of the client \
           only waits for each next millisecond: how late it is shows the pauses of the machine, which each request has too.",
     run,
 };
@@ -37,8 +37,9 @@ pub(super) const SHARE: f64 = 0.7;
 const NAMED_STEPS: usize = 5;
 
 fn run(bench: &Bench) -> Result<Vec<Row>> {
-    let third = Duration::from_secs(bench.scale.choose(5, 20, 200));
+    let third = Duration::from_secs(bench.scale.choose(20, 200, 200));
     let sustained = sustained_rate(bench, third)?;
+    bench.clear();
     let (node, mut fleet) = start(bench)?;
     let work = Mixed::default();
     let (outcome, late) = std::thread::scope(|scope| {
