@@ -1,11 +1,17 @@
 //! The space that dropped tablets give back, and what nothing else may notice of it.
 
+use std::os::unix::process::ExitStatusExt as _;
+use std::path::Path;
+use std::process::Command;
 use std::thread;
+use std::time::Duration;
 
+use rustix::process::{Signal, getpid, kill_process};
 use stator_model::TabletId;
 use stator_store::{Batch, Engine, FjallEngine, Options};
+use tempfile::TempDir;
 
-use crate::support::{cases, contents, image, put, store, tablet, tiny, tiny_store};
+use crate::support::{cases, contents, files, image, put, store, tablet, tiny, tiny_store};
 
 const KIB: u64 = 1 << 10;
 const MIB: u64 = 1 << 20;
@@ -223,20 +229,26 @@ mod measure {
     }
 }
 
-#[test]
-fn deleted_keys_make_room_without_new_data_if_the_rest_fits_and_no_read_needs_them() {
+/// Two tablets of 20,000 items. Each table has keys of both, so none can be dropped as it is.
+fn two_mixed_tablets() -> (TempDir, FjallEngine, [TabletId; 2]) {
     let (dir, engine) = store(options());
-    // Each table has keys of both, so none can be dropped as it is.
     let both = [tablet(2, 1), tablet(2, 2)];
     fill(&engine, &both, 20_000);
     engine.drop_with_flush(&[tablet(2, 99)]).unwrap();
-    let delete_from = |first: u32| {
-        let mut batch = Batch::new();
-        for number in first..20_000 {
-            both.iter().for_each(|&tablet| batch.delete(tablet, &number.to_be_bytes()));
-        }
-        engine.commit(batch).unwrap();
-    };
+    (dir, engine, both)
+}
+
+fn delete_from(engine: &FjallEngine, tablets: &[TabletId], first: u32) {
+    let mut batch = Batch::new();
+    for number in first..20_000 {
+        tablets.iter().for_each(|&tablet| batch.delete(tablet, &number.to_be_bytes()));
+    }
+    engine.commit(batch).unwrap();
+}
+
+#[test]
+fn deleted_keys_make_room_without_new_data_if_the_rest_fits_and_no_read_needs_them() {
+    let (dir, engine, both) = two_mixed_tablets();
     let files = || {
         let keyspaces = std::fs::read_dir(engine.path().join("keyspaces")).unwrap();
         let files =
@@ -245,10 +257,10 @@ fn deleted_keys_make_room_without_new_data_if_the_rest_fits_and_no_read_needs_th
     };
     let after_making_room = |spare| engine.make_room(spare).map(|()| files()).unwrap();
     let before = files();
-    delete_from(18_000);
+    delete_from(&engine, &both, 18_000);
     assert_eq!(after_making_room(u64::MAX), before, "too little would come back");
     let view = engine.snapshot().unwrap();
-    delete_from(5_000);
+    delete_from(&engine, &both, 5_000);
     assert_eq!(after_making_room(16 * MIB), before, "a read needs them");
     drop(view);
     assert_eq!(after_making_room(8 * MIB), before, "the rest does not fit");
@@ -259,4 +271,57 @@ fn deleted_keys_make_room_without_new_data_if_the_rest_fits_and_no_read_needs_th
     drop(engine);
     let engine = FjallEngine::open(dir.path(), options()).unwrap();
     both.iter().for_each(|&tablet| check_filled(&engine, tablet, 5_000));
+}
+
+/// Makes room until only 5,000 items of [`two_mixed_tablets`] take any. A compaction may be in the way at first.
+fn make_room(engine: &FjallEngine) {
+    let has_room = |_| {
+        thread::park_timeout(Duration::from_millis(10));
+        engine.make_room(u64::MAX).unwrap();
+        tables(engine) < 11 * MIB
+    };
+    assert!((0..1_000).any(has_room), "{} bytes are left", tables(engine));
+}
+
+/// Makes room in this store, and kills this process once it has seen files come or go so many times.
+fn die_while_making_room(path: &Path, mut changes: u32) {
+    let engine = FjallEngine::open(path, options()).unwrap();
+    let mut seen = files(path).unwrap();
+    let work = thread::spawn(move || make_room(&engine));
+    while changes > 0 {
+        let (is_over, now) = (work.is_finished(), files(path).unwrap());
+        if now != seen {
+            (seen, changes) = (now, changes - 1);
+        } else if is_over {
+            return work.join().unwrap();
+        }
+    }
+    kill_process(getpid(), Signal::KILL).unwrap();
+}
+
+/// The process that dies is this test again, in the store's directory.
+#[test]
+fn a_kill_while_room_is_made_loses_no_key_and_brings_none_back() {
+    const NAME: &str = "a_kill_while_room_is_made";
+    const CHANGES: &str = "STATOR_DIE_AFTER_CHANGES";
+    if let Ok(changes) = std::env::var(CHANGES) {
+        return die_while_making_room(&std::env::current_dir().unwrap(), changes.parse().unwrap());
+    }
+    let (dir, engine, both) = two_mixed_tablets();
+    delete_from(&engine, &both, 5_000);
+    engine.persist().unwrap();
+    drop(engine);
+    for changes in 1.. {
+        let copy = image(dir.path());
+        let mut child = Command::new(std::env::current_exe().unwrap());
+        child.arg(NAME).env(CHANGES, changes.to_string()).current_dir(copy.path());
+        let ended = child.output().unwrap();
+        let engine = FjallEngine::open(copy.path(), options()).unwrap();
+        both.iter().for_each(|&tablet| check_filled(&engine, tablet, 5_000));
+        make_room(&engine);
+        if ended.status.signal() != Some(Signal::KILL.as_raw()) {
+            assert!(ended.status.success() && changes > 1, "{ended:?}");
+            return println!("{} kills", changes - 1);
+        }
+    }
 }

@@ -70,7 +70,8 @@ pub(crate) fn image(directory: &Path) -> TempDir {
     }
 }
 
-fn files(directory: &Path) -> io::Result<Vec<PathBuf>> {
+/// All files below a directory, in order.
+pub(crate) fn files(directory: &Path) -> io::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();
