@@ -10,6 +10,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use tempfile::TempDir;
 
+use crate::bare::syncs;
 use crate::cluster::{Cluster, Region};
 use crate::cores::Cores;
 use crate::error::{Error, Result, io};
@@ -94,13 +95,21 @@ impl Bench {
 
     /// Removes the directories of servers, which must have ended, except that of [`Self::stock`]. Then it waits for the disk: what is
     /// measured next would share it with their writes.
-    pub fn clear(&self) {
+    ///
+    /// # Errors
+    /// If the disk refuses.
+    pub fn clear(&self) -> Result<()> {
         let is_stock = |path: &PathBuf| self.stock.get().is_some_and(|stock| stock.data == *path);
         for path in self.used.take().into_iter().filter(|path| !is_stock(path)) {
             // What is left goes with the directory of the run.
             let _ = std::fs::remove_dir_all(path);
         }
         rustix::fs::sync();
+        let stalls = syncs::until_calm(&self.dir().join("calm"))?;
+        if stalls > 0 {
+            say(&format!("with no server running, {stalls} syncs stalled"));
+        }
+        Ok(())
     }
 
     /// Where files of this run are.

@@ -214,11 +214,11 @@ impl<'a> Reporter<'a> {
         run: impl FnOnce(&Bench) -> Result<Vec<Row>>,
     ) -> Result<()> {
         eprintln!("== {name}: {title}");
+        self.bench.clear()?;
         let (neighbours, began) = (Neighbours::watch()?, clock::now());
         let rows = run(&self.bench)?;
         let seconds = clock::now().saturating_duration_since(began).as_secs_f64();
         let neighbours = neighbours.share()?;
-        self.bench.clear();
         self.report.figures.push(Measured { name, title, how, seconds, neighbours, rows });
         self.report.write_json(&self.place.out)?;
         self.report.write_page(&self.page)

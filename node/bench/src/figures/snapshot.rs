@@ -33,7 +33,7 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
     let work = Mixed::default();
     let closed = |fleet: &mut Fleet, length| fleet.closed(Until::Elapsed(length), &work);
     let rate = SHARE * during_snapshot(bench, closed)?.rate();
-    bench.clear();
+    bench.clear()?;
     let outcome = during_snapshot(bench, |fleet, length| fleet.scheduled(rate, length, &work))?;
     let [p50, p99, p999] = [0.5, 0.99, 0.999].map(|share| outcome.micros(share) / 1e3);
     let load = format!("{rate:.0}/s, {} throttled, p50 {p50:.2} ms", work.throttled());

@@ -39,7 +39,7 @@ const NAMED_STEPS: usize = 5;
 fn run(bench: &Bench) -> Result<Vec<Row>> {
     let third = Duration::from_secs(bench.scale.choose(20, 200, 200));
     let sustained = sustained_rate(bench, third)?;
-    bench.clear();
+    bench.clear()?;
     let (node, mut fleet) = start(bench)?;
     let work = Mixed::default();
     let (outcome, late) = std::thread::scope(|scope| {
