@@ -378,7 +378,9 @@ impl Group {
     /// If a committed entry does not decode.
     pub(crate) fn collect(&mut self, outbox: &mut Outbox<'_>) -> Result<Progress, Error> {
         let mut progress = Progress::default();
-        if let Some(leadership) = &mut self.leadership {
+        // IMPORTANT: after raft has stepped down, it would send appends in the next leader's term, and what is committed at the index
+        // of a split may be another entry.
+        if let Some(leadership) = self.leadership.as_mut().filter(|it| it.is_current(&self.raft)) {
             // IMPORTANT: before a follower can learn of the commit. Raft hands the entry out only when it is synced here too.
             let committed = self.raft.raft.raft_log.committed;
             if let Some((_, border)) = leadership.split.take_if(|(at, _)| at.get() <= committed) {

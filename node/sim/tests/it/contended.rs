@@ -2,7 +2,7 @@
 //!
 //! `STATOR_CASES` multiplies how many seeds run, `STATOR_SEED` says which one to replay.
 
-use stator_sim::{Plan, replay};
+use stator_sim::{Plan, replay, run};
 
 use crate::number;
 use crate::seeds::{run_all, transactions_were_tried};
@@ -15,6 +15,14 @@ fn a_contended_node_finds_nothing() {
 #[test]
 fn contended_clusters_find_nothing() {
     campaign("contended clusters", 40, Plan::contended_cluster);
+}
+
+/// After a pause, a leader got the answers that commit its split and a message of the next term together, and sent appends in that term.
+#[test]
+fn a_leader_that_steps_down_as_its_split_commits_sends_no_appends() {
+    if let Err(failure) = run(&Plan::contended_cluster(1_466)) {
+        panic!("{failure}");
+    }
 }
 
 fn campaign(of: &str, seeds: u64, plan: fn(u64) -> Plan) {
