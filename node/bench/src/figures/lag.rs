@@ -17,8 +17,8 @@ use crate::stats::quantile;
 pub const STREAM: Figure = Figure {
     name: "stream-lag",
     title: "From a write to its stream",
-    how: "32 connections put 2,000 new items of 1 KB a second, by a schedule. One more changes an item, and then reads \
-          the stream until it finds that change. What is told is the time from the reply to the write until then.",
+    how: "32 connections put 2,000 new items of 1 KB a second, by a schedule. Another client changes an item, and then reads \
+          the stream until it finds that change. The figure is the time from the reply to the write until then.",
     run: |bench| measure(bench, Session::create_streamed_table, reader, Goal::at_most(50.0, 500.0)),
 };
 
