@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use stator_catalog::{Command, SplitCommand};
 use stator_model::{Epoch, KeyRange, PartitionId};
+use stator_replica::message::Body;
 use stator_replica::split::{Distribution, prepare};
 use stator_replica::{Event, read_item};
 use stator_store::Engine;
@@ -150,6 +151,52 @@ fn a_replica_that_acknowledged_a_split_keeps_the_child_although_it_gets_a_snapsh
     trio.until("the first one knows of the split", |trio| is_cut(trio, near));
     trio.members[leader].is_stopped = true;
     until_whole(&mut trio, far);
+}
+
+/// The leader proposes a split and is paused until another node leads. Then it reads all that it missed in one batch.
+/// Returns its place; what it sends is on the wire.
+fn depose_during_split(trio: &mut Trio, is_split_sent: bool) -> usize {
+    let (leader, others) = trio.roles();
+    trio.decide(plan());
+    trio.run();
+    cut(&mut trio.members[leader]);
+    trio.flush(leader);
+    while trio.sync(leader) {}
+    trio.wire.retain(|_| is_split_sent);
+    trio.members[leader].is_stopped = true;
+    trio.until("another node leads", |trio| others.iter().any(|at| trio.members[*at].leads("tab")));
+    trio.members[leader].is_stopped = false;
+    for mut frame in std::mem::take(&mut trio.members[leader].missed) {
+        for message in &mut frame.message.raft {
+            // As if it were sent again now that its entries are committed.
+            if let Some(Body::Append(append)) = &mut message.body {
+                append.commit = append.index + append.entries.len() as u64;
+            }
+        }
+        trio.deliver(frame);
+    }
+    trio.flush(leader);
+    while trio.sync(leader) {}
+    leader
+}
+
+#[test]
+fn a_leader_that_is_deposed_as_its_split_commits_sends_no_entries_in_the_new_term() {
+    let mut trio = with_items();
+    depose_during_split(&mut trio, true);
+    let sent = trio.wire.iter().flat_map(|frame| &frame.message.raft);
+    let sent: Vec<_> = sent.filter(|it| it.group == PARENT.get()).collect();
+    assert!(sent.iter().any(|it| matches!(it.body, Some(Body::AppendAnswer(_)))), "{sent:?}");
+    let new_term = sent.iter().map(|it| it.term).max();
+    let mut appends = sent.iter().filter(|it| matches!(it.body, Some(Body::Append(_))));
+    assert!(appends.all(|it| Some(it.term) < new_term), "{sent:?}");
+}
+
+#[test]
+fn a_deposed_leader_keeps_its_range_if_another_entry_commits_in_the_place_of_its_split() {
+    let mut trio = with_items();
+    let deposed = depose_during_split(&mut trio, false);
+    assert_eq!(trio.members[deposed].handle("tab").range(), KeyRange::ALL);
 }
 
 #[test]

@@ -46,6 +46,8 @@ pub(crate) struct Member {
     snapshots: Vec<SnapshotOrder>,
     /// Nothing of it goes on, nothing reaches it.
     pub(crate) is_stopped: bool,
+    /// What was sent to it while it was stopped.
+    pub(crate) missed: Vec<Frame>,
     /// By how much its wall clock is ahead of the world.
     pub(crate) ahead: Duration,
     /// What it would not write.
@@ -119,6 +121,7 @@ impl Member {
             apply_tasks: VecDeque::new(),
             picture: None,
             is_stopped: false,
+            missed: Vec::new(),
             ahead: Duration::ZERO,
             faults: Vec::new(),
         }
@@ -430,12 +433,12 @@ impl Trio {
     }
 
     pub(crate) fn deliver(&mut self, frame: Frame) {
-        let Frame { from, to, message } = frame;
-        let at = self.time;
-        if let Some(member) = self.members.iter_mut().find(|member| member.id == to)
-            && !member.is_stopped
-        {
-            member.core.step(Event::Peer { from, at, message: Box::new(message) });
+        let Some(member) = self.members.iter_mut().find(|it| it.id == frame.to) else { return };
+        if member.is_stopped {
+            member.missed.push(frame);
+        } else {
+            let (from, message) = (frame.from, Box::new(frame.message));
+            member.core.step(Event::Peer { from, at: self.time, message });
         }
     }
 
