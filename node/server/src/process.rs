@@ -33,6 +33,8 @@ use stator_admin::DeclaredTable;
 use stator_admin::api::{self, Throughput};
 use stator_coordinator::operators::{Order, operate};
 use stator_operation::ServiceInfo;
+use tracing::subscriber::set_global_default;
+use tracing_log::LogTracer;
 use tracing_subscriber::EnvFilter;
 
 use self::around::{Around, Workers};
@@ -266,10 +268,11 @@ fn write_logs(format: LogFormat, audits: bool) {
         false => format!("{}=off,{chosen}", audit::TARGET),
     });
     let logs = tracing_subscriber::fmt().with_writer(io::stderr).with_env_filter(filter);
-    // Fails only if there is a subscriber already, which then was set on purpose.
+    // These fail only if there is a logger or a subscriber already, which then was set on purpose.
+    let _ = stator_store::disk::set_logger(LogTracer::new());
     let _ = match format {
-        LogFormat::Text => logs.with_ansi(false).try_init(),
-        LogFormat::Json => logs.json().try_init(),
+        LogFormat::Text => set_global_default(logs.with_ansi(false).finish()),
+        LogFormat::Json => set_global_default(logs.json().finish()),
     };
 }
 

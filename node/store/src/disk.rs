@@ -15,6 +15,7 @@
 //! - A keyspace whose commits wait is compacted although nothing is flushed (`backlog`).
 //! - Tables reach the disk little by little, so that the log's syncs never wait for long (`spread`). For the same reason
 //!   compactions pause (`pace`), and the space of deleted files comes back in steps (`deleted`).
+//! - A worker with nothing to flush does not spin while the others compact (`spin`).
 //! - A tablet that comes in order is written once, straight to tables (`ingest`).
 //! - What background work may need of the disk is known before it is too late (`room`).
 //! - Tablets are dropped and their space comes back (`reclaim`). On a full disk, so does that of deleted keys (`rewrite`).
@@ -52,6 +53,7 @@ mod rewrite;
 mod room;
 mod sealed;
 mod search;
+mod spin;
 mod spread;
 mod tables;
 mod upkeep;
@@ -59,6 +61,7 @@ mod view;
 
 pub use open::Options;
 pub use persist::Persister;
+pub use spin::set_logger;
 
 /// The store of a node. See the module.
 pub struct FjallEngine {
