@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use fjall::compaction::Leveled;
 use fjall::compaction::filter::Factory;
+use fjall::config::PartitioningPolicy;
 use fjall::{CompressionType, Database, Keyspace, KeyspaceCreateOptions, LsmError, PersistMode};
 
 use super::deleted::Deleted;
@@ -44,11 +45,7 @@ pub struct Options {
     pub write_buffer: u64,
     /// Bytes of the cache of blocks.
     pub block_cache: u64,
-    /// Threads that flush and compact: 4 by default, on any number of cores.
-    ///
-    /// The first of several only flushes. It hands compactions to the others by way of the queue that it takes its own work
-    /// from, and so spins as long as all of them are busy. With 2 threads, fjall's choice for 2 cores, that is during every
-    /// compaction: a tenth of the processor time under writes.
+    /// Threads that flush and compact: 4 by default, on any number of cores. The first of several only flushes.
     pub workers: NonZeroUsize,
 }
 
@@ -230,6 +227,10 @@ fn open_keyspaces(path: &Path, db: &Database, options: &Options) -> Result<Arc<[
         KeyspaceCreateOptions::default()
             .manual_journal_persist(true)
             .max_memtable_size(options.memtable())
+            // In blocks of 4 KB. In one piece, a table's index has 200 KB, and so has the filter of small items: each read that
+            // misses the cache would load them. Filters of level 0 stay in memory.
+            .index_block_partitioning_policy(PartitioningPolicy::all(true))
+            .filter_block_partitioning_policy(PartitioningPolicy::new([false, true]))
             .compaction_strategy(Arc::new(leveled.with_table_target_size(TABLE_BYTES)))
     };
     (0..KEYSPACES)

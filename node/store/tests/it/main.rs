@@ -13,4 +13,6 @@ mod reclaim;
 #[cfg(test)]
 mod support;
 #[cfg(test)]
+mod tables;
+#[cfg(test)]
 mod trim;
