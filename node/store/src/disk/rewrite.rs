@@ -58,6 +58,7 @@ fn rewrite(engine: &FjallEngine, id: u8, spare: u64) -> Result<()> {
     }
     flush(engine, keyspace)?;
     settle(engine, keyspace)?;
+    log::info!("rewriting keyspace {id} ({} MiB) to make room on the disk", bytes >> 20);
     let merged = engine.pace.hurry(|| keyspace.tree.major_compact(TABLE_BYTES, unneeded));
     engine.written(merged.map_err(fjall::Error::from))
 }
