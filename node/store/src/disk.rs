@@ -13,6 +13,7 @@
 //!   snapshot holds half of it.
 //! - Memory has one bound for all keyspaces; fjall's own setting for that does nothing.
 //! - A keyspace whose commits wait is compacted although nothing is flushed (`backlog`).
+//! - Commits do not fill the queue of fjall's workers, which would deadlock them (`overdue`).
 //! - Tables reach the disk little by little, so that the log's syncs never wait for long (`spread`). For the same reason
 //!   compactions pause (`pace`), and the space of deleted files comes back in steps (`deleted`).
 //! - A worker with nothing to flush does not spin while the others compact (`spin`).
@@ -46,6 +47,7 @@ mod gate;
 mod ingest;
 mod memory;
 mod open;
+mod overdue;
 mod pace;
 mod persist;
 mod reclaim;
@@ -75,6 +77,7 @@ pub struct FjallEngine {
     needed: AtomicU64,
     gate: gate::Gate,
     keyspaces: Arc<[Keyspace]>,
+    overdue: [overdue::Overdue; KEYSPACES as usize],
     dropped: Arc<filter::Dropped>,
     graveyard: reclaim::Graveyard,
     search: Arc<search::Search>,
@@ -188,16 +191,25 @@ impl FjallEngine {
     fn commit_unchecked(&self, batch: Batch) -> Result<()> {
         self.check_poison()?;
         let mut writes = self.db.batch();
+        let mut touched = 0u32;
         for write in batch.into_writes() {
             let keyspace = self.keyspace(write.keyspace)?;
+            touched |= 1 << write.keyspace;
             let key = Slice::from(write.key);
             match write.value {
                 Some(value) => writes.insert(keyspace, key, value.into_slice()),
                 None => writes.remove(keyspace, key),
             }
         }
-        let _gate = self.gate.enter();
-        self.written(writes.commit())
+        let gate = self.gate.enter();
+        self.written(writes.commit())?;
+        drop(gate);
+        for (id, (keyspace, overdue)) in self.keyspaces.iter().zip(&self.overdue).enumerate() {
+            if touched & (1 << id) != 0 {
+                self.written(overdue.committed(keyspace))?;
+            }
+        }
+        Ok(())
     }
 }
 

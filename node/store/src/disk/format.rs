@@ -34,7 +34,7 @@ const FJALL_MAGIC: [u8; 3] = *b"FJL";
 const FJALL_VERSION: u8 = 3;
 
 /// The keyspace that holds the names of the others.
-const META_KEYSPACE: u64 = 0;
+pub(super) const META_KEYSPACE: u64 = 0;
 
 /// What the file `format` says.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -14,6 +14,7 @@ use fjall::{CompressionType, Database, Keyspace, KeyspaceCreateOptions, LsmError
 use super::deleted::Deleted;
 use super::filter::{DropFilters, Dropped};
 use super::format::{self, Format};
+use super::overdue::{self, Overdue};
 use super::pace::Pace;
 use super::sealed::{self, Note};
 use super::upkeep::Upkeep;
@@ -111,15 +112,18 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
     let opened = create(path, &options, (&dropped, &pace));
     let (db, keyspaces) = opened.map_err(|error| name_file(path, existing.as_ref(), error))?;
     let format = Format { keyspaces: keyspaces.iter().map(|keyspace| keyspace.id()).collect() };
-    match existing {
-        Some(existing) if existing == format => {}
+    let memtable = match existing {
+        Some(existing) if existing == format => {
+            overdue::stored_limit(path, &format).map_err(|failure| opening(path, failure))?
+        }
         Some(_) => return Err(format::names_lost(path)),
         None => {
             db.persist(PersistMode::SyncAll).map_err(|failure| opening(path, failure))?;
             sync_keyspaces(path)?;
             format::write(path, &format)?;
+            options.memtable()
         }
-    }
+    };
     let folders = keyspaces.iter().map(|keyspace| keyspace.path().join("tables"));
     let spread = spread::Spread::start(folders);
     let memory = memory::Bound(options.write_buffer);
@@ -141,6 +145,7 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
         needed: AtomicU64::new(0),
         gate: gate::Gate::default(),
         keyspaces,
+        overdue: std::array::from_fn(|_| Overdue::new(memtable)),
         dropped,
         graveyard: reclaim::Graveyard::default(),
         search,
