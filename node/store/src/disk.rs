@@ -20,6 +20,7 @@
 //! - A tablet that comes in order is written once, straight to tables (`ingest`).
 //! - What background work may need of the disk is known before it is too late (`room`).
 //! - Tablets are dropped and their space comes back (`reclaim`). On a full disk, so does that of deleted keys (`rewrite`).
+//! - What flushes and compactions have replaced is freed although no write follows (`replaced`).
 //!
 //! Never calls `clear()` (what is ingested after it is lost at the next start). After a failed write or sync
 //! every later one fails: see [`Error::Poisoned`].
@@ -51,6 +52,7 @@ mod overdue;
 mod pace;
 mod persist;
 mod reclaim;
+mod replaced;
 mod rewrite;
 mod room;
 mod sealed;
@@ -80,6 +82,7 @@ pub struct FjallEngine {
     overdue: [overdue::Overdue; KEYSPACES as usize],
     dropped: Arc<filter::Dropped>,
     graveyard: reclaim::Graveyard,
+    seen_versions: replaced::SeenVersions,
     search: Arc<search::Search>,
     note: Arc<sealed::Note>,
     cut: Option<(PathBuf, u64)>,
@@ -254,6 +257,10 @@ impl Engine for FjallEngine {
 
     fn reclaim(&self) -> Result<usize> {
         reclaim::reclaim(self)
+    }
+
+    fn free_replaced(&self) -> Result<()> {
+        replaced::free(self)
     }
 
     fn make_room(&self, spare: u64) -> Result<()> {

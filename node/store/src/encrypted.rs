@@ -113,6 +113,10 @@ impl Engine for EncryptedEngine {
             .drop_deleted(tablet, (&self.mask.apply(tablet, start), &self.mask.apply(tablet, end)))
     }
 
+    fn free_replaced(&self) -> Result<()> {
+        self.inner.free_replaced()
+    }
+
     fn make_room(&self, spare: u64) -> Result<()> {
         self.inner.make_room(spare)
     }

@@ -89,6 +89,15 @@ pub trait Engine: Send + Sync {
     /// If a write failed or the store is poisoned.
     fn drop_deleted(&self, tablet: TabletId, range: (&[u8], &[u8])) -> Result<()>;
 
+    /// Frees the files and the memory that the store had replaced by the last call, unless a read needs them. To be called every
+    /// second, from a thread that may wait for the disk.
+    ///
+    /// # Errors
+    /// If a write failed or the store is poisoned.
+    fn free_replaced(&self) -> Result<()> {
+        Ok(())
+    }
+
     /// Gives back the space of what is deleted or replaced, as far as that needs no more than `spare` bytes meanwhile. For a disk
     /// that takes no new data: no compaction comes by itself there.
     ///

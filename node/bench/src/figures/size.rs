@@ -24,7 +24,7 @@ pub const FIGURE: Figure = Figure {
     name: "size",
     title: "Ten times the items",
     how: "Two nodes have 1 and 10 million items of 1 KB. The disk of the larger is \
-          looked at twice a second while it is filled, and at rest. In turns, 32 connections get 1,000 random items, \
+          looked at twice a second while it is filled, and after 3 s of rest. In turns, 32 connections get 1,000 random items, \
           whose blocks fit the cache, get any, and put new ones. Then the larger is killed and started again.",
     run,
 };
@@ -32,6 +32,7 @@ pub const FIGURE: Figure = Figure {
 const TIMES: u64 = 10;
 const CONNECTIONS: usize = 32;
 const CACHED: u64 = 1_000;
+const REST: Duration = Duration::from_secs(3);
 const MIB: f64 = 1024.0 * 1024.0;
 /// The write buffer and the block cache of `stator-node dev`.
 const CACHES_MIB: f64 = 192.0;
@@ -106,6 +107,7 @@ fn fill(bench: &Bench, items: u64) -> Result<Filled> {
         }
         load.join().expect("a load does not panic")
     })?;
+    clock::wait_until(clock::now() + REST);
     let rest = bytes_on_disk(&data);
     node.stop()?;
     Ok(Filled { data, items, peak: peak.max(rest), rest })

@@ -148,6 +148,7 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
         overdue: std::array::from_fn(|_| Overdue::new(memtable)),
         dropped,
         graveyard: reclaim::Graveyard::default(),
+        seen_versions: Default::default(),
         search,
         note,
         cut: journals.cut,

@@ -64,6 +64,39 @@ fn tables(engine: &FjallEngine) -> u64 {
     engine.usage().unwrap().tables
 }
 
+/// Bytes of all table files, in use or not.
+fn on_disk(directory: &Path) -> u64 {
+    let keyspaces = directory.join("keyspaces").read_dir().unwrap();
+    let tables = keyspaces.flat_map(|it| it.unwrap().path().join("tables").read_dir().unwrap());
+    tables.filter_map(|table| Some(table.unwrap().metadata().ok()?.len())).sum()
+}
+
+#[test]
+fn replaced_tables_are_freed_without_a_write_once_no_read_needs_them() {
+    // `tables` leaves out indexes and filters, which together take less.
+    const SMALLEST_TABLE: u64 = 100 * KIB;
+    let (dir, engine) = tiny_store();
+    let (tablet, empty) = (tablet(0, 1), on_disk(dir.path()));
+    let replaced = || {
+        engine.free_replaced().unwrap();
+        on_disk(dir.path()).saturating_sub(empty + tables(&engine))
+    };
+    fill(&engine, &[tablet], 100);
+    let view = engine.snapshot().unwrap();
+    // More flushes than level 0 takes without a compaction.
+    (0..20).for_each(|_| fill(&engine, &[tablet], 200));
+    assert!((0..3).all(|_| replaced() >= SMALLEST_TABLE));
+    assert_eq!(contents(&*view, tablet).len(), 100);
+    drop(view);
+    let is_freed = |_| {
+        thread::park_timeout(Duration::from_millis(10));
+        replaced() < SMALLEST_TABLE
+    };
+    assert!((0..3_000).any(is_freed), "{} bytes are left", replaced());
+    drop(engine);
+    check_filled(&FjallEngine::open(dir.path(), tiny()).unwrap(), tablet, 200);
+}
+
 #[test]
 fn a_dropped_tablet_gives_its_space_back_and_its_siblings_do_not_notice() {
     let (dir, engine) = store(options());
@@ -83,11 +116,6 @@ fn a_dropped_tablet_gives_its_space_back_and_its_siblings_do_not_notice() {
     check_filled(&engine, beside, 20_000);
 
     // Files are deleted when nothing can read them any more, and not before.
-    let on_disk = |directory: &std::path::Path| {
-        let tables = directory.join("keyspaces").read_dir().unwrap();
-        let tables = tables.flat_map(|ks| ks.unwrap().path().join("tables").read_dir().unwrap());
-        tables.map(|table| table.unwrap().metadata().unwrap().len()).sum::<u64>()
-    };
     assert_eq!(contents(&*view, dropped).len(), 20_000);
     assert!(on_disk(dir.path()) > before - MIB);
     drop(view);
@@ -249,12 +277,7 @@ fn delete_from(engine: &FjallEngine, tablets: &[TabletId], first: u32) {
 #[test]
 fn deleted_keys_make_room_without_new_data_if_the_rest_fits_and_no_read_needs_them() {
     let (dir, engine, both) = two_mixed_tablets();
-    let files = || {
-        let keyspaces = std::fs::read_dir(engine.path().join("keyspaces")).unwrap();
-        let files =
-            keyspaces.flat_map(|it| std::fs::read_dir(it.unwrap().path().join("tables")).unwrap());
-        files.map(|file| file.unwrap().metadata().unwrap().len()).sum::<u64>()
-    };
+    let files = || on_disk(dir.path());
     let after_making_room = |spare| engine.make_room(spare).map(|()| files()).unwrap();
     let before = files();
     delete_from(&engine, &both, 18_000);

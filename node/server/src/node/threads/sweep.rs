@@ -1,5 +1,5 @@
-//! The thread that drops tablets without a replica, clears what replicas have left in tablets of others, and makes room on a full
-//! disk.
+//! The thread that drops tablets without a replica, clears what replicas have left in tablets of others, frees what the store has
+//! replaced, and makes room on a full disk.
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -17,8 +17,10 @@ use crate::slow::Steps;
 const DROP_EVERY: Duration = Duration::from_secs(1);
 /// How long after a drop the rest of dropped tablets is reclaimed.
 const RECLAIM_AFTER: Duration = Duration::from_secs(60);
-/// How often it is looked whether that is due.
+/// How often it is looked again after that, and whether the disk is full.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
+/// How often the store frees what it has replaced.
+const FREE_EVERY: Duration = Duration::from_secs(1);
 
 /// The pause between two steps of clearing: they share the store with the writes of clients.
 const CLEAR_EVERY: Duration = Duration::from_millis(10);
@@ -51,13 +53,18 @@ pub(super) struct SweepLoop {
 impl SweepLoop {
     /// Runs until the core has ended.
     pub(super) fn run(self) {
-        let (mut left, mut reclaimed, mut dropped) = (0, clock::running(), Duration::ZERO);
+        let (mut left, mut reclaims_at, mut dropped) = (0, Duration::ZERO, Duration::ZERO);
         let (mut unused, mut makes_room_at) = (Unused::default(), clock::running() + LOOK_EVERY);
+        let mut frees_at = Duration::ZERO;
         loop {
+            if clock::running() >= frees_at {
+                report("the store could not free replaced files", self.engine.free_replaced());
+                frees_at = clock::running() + FREE_EVERY;
+            }
             if clock::running() >= makes_room_at {
                 makes_room_at = self.make_room();
             }
-            let pause = if unused.parts.is_empty() { LOOK_EVERY } else { CLEAR_EVERY };
+            let pause = if unused.parts.is_empty() { FREE_EVERY } else { CLEAR_EVERY };
             let swept = match self.inbox.recv_timeout(pause) {
                 Ok(more) => {
                     unused.extend(more);
@@ -72,25 +79,17 @@ impl SweepLoop {
                 Err(RecvTimeoutError::Timeout) if !unused.parts.is_empty() => {
                     self.clear(&mut unused.parts).map(|()| left)
                 }
-                Err(RecvTimeoutError::Timeout) => {
-                    let is_due = left > 0 && clock::running() >= reclaimed + RECLAIM_AFTER;
-                    if is_due { self.engine.reclaim() } else { Ok(left) }
+                Err(RecvTimeoutError::Timeout) if left > 0 && clock::running() >= reclaims_at => {
+                    reclaims_at = clock::running() + LOOK_EVERY;
+                    self.engine.reclaim()
                 }
+                Err(RecvTimeoutError::Timeout) => Ok(left),
                 Err(RecvTimeoutError::Disconnected) => return,
             };
-            match swept {
-                Ok(count) => {
-                    if count != left {
-                        reclaimed = clock::running();
-                    }
-                    left = count;
-                }
-                Err(error) if error.is_fatal() => {
-                    fail_stop("a tablet could not be dropped", &error)
-                }
-                Err(error) => {
-                    tracing::warn!(error = %describe(&error), "a tablet could not be dropped yet")
-                }
+            if let Some(count) = report("a tablet could not be dropped", swept)
+                && count != left
+            {
+                (left, reclaims_at) = (count, clock::running() + RECLAIM_AFTER);
             }
         }
     }
@@ -98,12 +97,8 @@ impl SweepLoop {
     /// Has the store make room if the disk takes no new data. Returns when to look again.
     fn make_room(&self) -> Duration {
         let began = clock::running();
-        match self.space.spare_if_low().map_or(Ok(()), |spare| self.engine.make_room(spare)) {
-            Ok(()) => {}
-            Err(error) if error.is_fatal() => fail_stop("the store could not make room", &error),
-            Err(error) => {
-                tracing::warn!(error = %describe(&error), "the store could not make room yet")
-            }
+        if let Some(spare) = self.space.spare_if_low() {
+            report("the store could not make room", self.engine.make_room(spare));
         }
         let now = clock::running();
         now + LOOK_EVERY.max(now.saturating_sub(began) * RESTS)
@@ -127,4 +122,14 @@ impl SweepLoop {
             unused.extend(more);
         }
     }
+}
+
+/// Stops the node after a fatal error, and logs any other.
+fn report<T>(failure: &'static str, result: stator_store::Result<T>) -> Option<T> {
+    match &result {
+        Ok(_) => {}
+        Err(error) if error.is_fatal() => fail_stop(failure, error),
+        Err(error) => tracing::warn!(error = %describe(error), "{failure} yet"),
+    }
+    result.ok()
 }
