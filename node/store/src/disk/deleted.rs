@@ -22,6 +22,8 @@ use crate::journal;
 const STEP: u64 = 1024 * 1024;
 /// No more files are kept open. A table of many gigabytes that is dropped is freed at once.
 const MOST_OPEN: usize = 128;
+/// With fewer free bytes a start may need the space of outdated files at once.
+const AMPLE_SPACE: u64 = 8 << 30;
 
 /// See the module.
 pub(super) struct Deleted {
@@ -39,6 +41,14 @@ impl Deleted {
     pub(super) fn new(directory: &Path, note: Arc<Note>) -> Self {
         let (seen, doomed, nameless) = Default::default();
         Self { directory: directory.to_owned(), note, seen, doomed, nameless }
+    }
+
+    /// Opens the files that fjall is going to delete when it opens the store. A kill during compactions leaves a gigabyte of them.
+    pub(super) fn keep_outdated(&mut self, files: &[PathBuf], free_bytes: u64) {
+        if free_bytes >= AMPLE_SPACE {
+            let is_large = |file: &&PathBuf| file.metadata().is_ok_and(|about| about.len() > STEP);
+            files.iter().filter(is_large).for_each(|file| self.keep(file));
+        }
     }
 
     /// Opens the tables that compactions have replaced since the last call, and finds the files that have lost their names.
@@ -61,7 +71,7 @@ impl Deleted {
             let journals = journal::list(&self.directory).unwrap_or_default();
             journals.iter().for_each(|journal| self.keep(&journal.path));
         }
-        let gone = self.doomed.extract_if(.., |(path, _)| !path.exists());
+        let gone = self.doomed.extract_if(.., |(path, file)| !is_at(path, file).unwrap_or(false));
         let gone: Vec<_> = gone.filter_map(|(path, file)| nameless(&path, file).ok()?).collect();
         if !gone.is_empty() {
             // IMPORTANT: a journal that was opened to be noted must not end early.
@@ -88,6 +98,11 @@ impl Deleted {
             self.doomed.push((path.to_owned(), file));
         }
     }
+}
+
+/// Whether the file still has this name. After a start, a new table may get that of an unfinished one.
+fn is_at(path: &Path, file: &File) -> io::Result<bool> {
+    Ok(path.metadata()?.ino() == file.metadata()?.ino())
 }
 
 /// The file that was at this path and its length, if it may be cut. fjall deletes a table when its last reader has ended.
@@ -131,5 +146,28 @@ mod tests {
         }
         assert_eq!(lengths, [[2, 2, 1], [2, 2, 0], [2, 2, 0]]);
         assert_eq!(deleted.doomed.len(), 1);
+    }
+
+    #[test]
+    fn an_outdated_file_is_cut_if_space_is_ample_and_a_new_one_of_its_name_is_not() {
+        for (free_bytes, left) in [(AMPLE_SPACE, STEP), (AMPLE_SPACE - 1, 3 * STEP)] {
+            let folder = tempfile::tempdir().expect("a folder can be made");
+            let note = Note::new(folder.path(), Vec::new()).expect("there is nothing to note");
+            let mut deleted = Deleted::new(folder.path(), Arc::new(note));
+            let path = folder.path().join("table");
+            let create = || {
+                let file = File::create(&path).expect("a file can be made");
+                file.set_len(3 * STEP).expect("there is room");
+                file
+            };
+            let old = create();
+            deleted.keep_outdated(std::slice::from_ref(&path), free_bytes);
+            fs::remove_file(&path).expect("it is there");
+            let new = create();
+            deleted.look(&[]);
+            while deleted.step() {}
+            let lengths = [old, new].map(|file| file.metadata().expect("it is open").len());
+            assert_eq!(lengths, [left, 3 * STEP]);
+        }
     }
 }

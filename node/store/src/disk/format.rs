@@ -16,6 +16,7 @@
 //! holds their names; it stores the checksum of a manifest but does not compare it, and does not name
 //! the table that it misses. So that is done here.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -148,18 +149,22 @@ pub(super) fn check_keyspaces(path: &Path, format: &Format) -> Result<()> {
 
 /// Removes the manifests and tables that those of now took the place of.
 pub(super) fn remove_outdated(path: &Path, format: &Format) -> Result<()> {
+    outdated(path, format)?.iter().try_for_each(|file| remove(file, |file| fs::remove_file(file)))
+}
+
+/// The manifests and tables that are replaced or unfinished.
+pub(super) fn outdated(path: &Path, format: &Format) -> Result<Vec<PathBuf>> {
+    let mut found = Vec::new();
     for keyspace in keyspaces(path, format) {
         let (current, manifest) = manifest(&keyspace)?;
         let tables = tables::listed(&keyspace, &manifest).unwrap_or_default();
-        let kept: Vec<_> = tables.into_iter().map(|table| table.file).chain([current]).collect();
+        let kept: BTreeSet<_> =
+            tables.into_iter().map(|table| table.file).chain([current]).collect();
         let manifests = entries(&keyspace)?.into_iter().filter(is_manifest);
-        for file in manifests.chain(entries(&keyspace.join("tables"))?) {
-            if !kept.contains(&file.path()) {
-                remove(&file.path(), |file| fs::remove_file(file))?;
-            }
-        }
+        let files = manifests.chain(entries(&keyspace.join("tables"))?).map(|file| file.path());
+        found.extend(files.filter(|file| !kept.contains(file)));
     }
-    Ok(())
+    Ok(found)
 }
 
 fn is_manifest(file: &fs::DirEntry) -> bool {

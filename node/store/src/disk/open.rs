@@ -100,9 +100,12 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
     fs::create_dir_all(path).map_err(|error| Error::io("making", path, error))?;
     let (found, journals) = check(path)?;
     let note = Arc::new(Note::new(path, journals.sealed)?);
+    let mut deleted = Deleted::new(path, Arc::clone(&note));
     let existing = match found {
         Some(format) => {
             settle(path, &format)?;
+            let free = rustix::fs::statvfs(path).map_or(0, |it| it.f_bavail * it.f_frsize);
+            deleted.keep_outdated(&format::outdated(path, &format)?, free);
             Some(format)
         }
         None => fresh::make(path, &options)?,
@@ -135,7 +138,6 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
         search: Arc::clone(&search),
         poisoned: Arc::clone(&poisoned),
     });
-    let deleted = Deleted::new(path, Arc::clone(&note));
     let upkeep = Upkeep::start((db.clone(), Arc::clone(&keyspaces)), Arc::clone(&pace), deleted);
     let engine = FjallEngine {
         path: path.to_path_buf(),
