@@ -17,6 +17,9 @@ use crate::slow::Steps;
 /// After this long without a batch the log says how far it is synced.
 const IDLE_MARK: Duration = Duration::from_millis(100);
 
+/// The first syncs after a start should not wait for those of a spare segment.
+const FIRST_SPARE_AFTER: Duration = Duration::from_millis(10);
+
 /// Segments that a log keeps in passing: the current one, one that waits to be released, and what a
 /// second of writes may fill. A node whose log is longer at the start takes no requests before the
 /// store is synced and segments are released: were it killed again and again right after its start,
@@ -120,6 +123,7 @@ impl LogLoop {
 /// Makes the next segment ready whenever it is asked to. Nothing waits for that as a rule.
 pub(super) fn prepare_segments(preparer: &SegmentPreparer, inbox: &mpsc::Receiver<()>) {
     give_way();
+    let _ = inbox.recv_timeout(FIRST_SPARE_AFTER);
     // Failing here costs time, not data: the log makes its segment itself when it needs one.
     loop {
         if let Err(error) = preparer.prepare() {
