@@ -7,7 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 use stator_catalog::NewNode;
-use stator_log::{Log, MemoryDir, RealDir, Recovered};
+use stator_log::{Log, NullDir, RealDir, Recovered};
 use stator_model::{NodeId, ReplicaId};
 use stator_replica::{
     ChangeLimits, Core, Forming, KEEP, LONGEST_ENTRY, REMEMBER, SLEEP_AFTER, Start,
@@ -147,7 +147,7 @@ impl Disk {
         let began = clock::running();
         let log_options = stator_log::Options::new(random::secret());
         let (log, recovered) =
-            Log::open(MeteredDir::new(MemoryDir::new(), Arc::clone(&metrics.log)), log_options)?;
+            Log::open(MeteredDir::new(NullDir, Arc::clone(&metrics.log)), log_options)?;
         let engine: Arc<dyn Engine> = Arc::new(MemoryEngine::new());
         let durability = Durability::Memory(Arc::clone(&engine));
         Ok(Self { log, recovered, engine, durability, cipher: None, place: None, began })

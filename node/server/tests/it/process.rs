@@ -180,6 +180,28 @@ fn threads_of_the_store_give_way_to_those_that_requests_pass_through() {
 }
 
 #[test]
+fn a_node_in_memory_keeps_no_log_of_what_is_overwritten() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let process = Process::start(directory.path(), &["--in-memory"]);
+    let mut client = Client::connect(process.client);
+    let mut succeeds = |request: &[u8]| {
+        client.send(request);
+        client.response().status == "HTTP/1.1 200 OK"
+    };
+    assert!(succeeds(&create_table("music")));
+    // Two segments of the log.
+    for round in 0..400 {
+        let put = put_item("music", "k", 350_000 + round);
+        eventually("the item is written", || succeeds(&put));
+    }
+    let status = std::fs::read_to_string(format!("/proc/{}/status", process.child.id()));
+    let status = status.expect("it runs");
+    let kib = status.split_whitespace().skip_while(|word| *word != "RssAnon:").nth(1);
+    let kib: u64 = kib.expect("a field").parse().expect("a number");
+    assert!(kib < 128 << 10, "{kib} KiB");
+}
+
+#[test]
 fn data_goes_where_it_says() {
     let directory = tempfile::tempdir().expect("a directory");
     let mut process = Process::start(directory.path(), &[]);
