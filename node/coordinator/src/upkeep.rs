@@ -3,17 +3,20 @@
 //!
 //! The first two are entries of a partition's log, so only its leader asks for them. Space is given back by each replica for itself.
 
+mod backlog;
+
 use std::sync::Arc;
 use std::time::Duration;
 
 use stator_model::{TableDescription, Timestamp, UnixMillis};
 use stator_replica::{Event, ReplicaHandle, deleted, expiry, outdated, rebuild, relieve, unshown};
 
+use self::backlog::Backlog;
 use crate::{Environment, Noted};
 
 /// How often partitions are looked at.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
-/// The same while there is more to do than is done at one time.
+/// The same for those that have more to do than is done at one time.
 const GO_ON_AFTER: Duration = Duration::from_millis(100);
 /// How often change logs give space back.
 const GIVE_BACK_EVERY: Duration = Duration::from_secs(60);
@@ -28,6 +31,7 @@ type Held = (Arc<ReplicaHandle>, Arc<TableDescription>);
 /// Keeps all records here in order, for ever.
 pub async fn run(here: &impl Environment) {
     let (mut pause, mut is_nearly_full, mut given_back) = (LOOK_EVERY, false, here.now());
+    let (mut backlog, mut looked) = (Backlog::default(), here.now());
     loop {
         here.sleep(pause).await;
         let every = if is_nearly_full { RELIEVE_EVERY } else { GIVE_BACK_EVERY };
@@ -40,11 +44,18 @@ pub async fn run(here: &impl Environment) {
         let relief = here.relief();
         is_nearly_full = relief.is_some();
         let may_go = gives_back && !here.settings().keeps_streams;
-        let has_more = keep_up(here, relief.filter(|_| may_go)).await;
-        pause = match has_more {
-            true => GO_ON_AFTER,
-            false if is_nearly_full => RELIEVE_EVERY,
-            false => LOOK_EVERY,
+        let mut due = here.view(|picture| owned(picture.led()));
+        if backlog.is_empty() || is_nearly_full || here.now() >= looked + LOOK_EVERY {
+            looked = here.now();
+        } else {
+            due.retain(|(handle, _)| backlog.contains(handle.partition()));
+        }
+        backlog.is_urgent = is_nearly_full;
+        backlog = take_steps(here, due, &backlog, relief.filter(|_| may_go)).await;
+        pause = match backlog.is_empty() {
+            false => GO_ON_AFTER,
+            true if is_nearly_full => RELIEVE_EVERY,
+            true => LOOK_EVERY.saturating_sub(here.now().saturating_sub(looked)).max(GO_ON_AFTER),
         };
     }
 }
@@ -64,12 +75,25 @@ pub async fn give_back(here: &impl Environment) {
 /// Has each partition that is led here take a step; returns whether there may be more to do. `relief`: one of so many records of streams
 /// goes before its time.
 pub async fn keep_up(here: &impl Environment, relief: Option<u64>) -> bool {
-    let mut has_more = false;
-    for (handle, table) in here.view(|picture| owned(picture.led())) {
+    let led = here.view(|picture| owned(picture.led()));
+    !take_steps(here, led, &Backlog::default(), relief).await.is_empty()
+}
+
+/// Has each of these partitions take a step; returns the backlog after that.
+async fn take_steps(
+    here: &impl Environment,
+    due: Vec<Held>,
+    backlog: &Backlog,
+    relief: Option<u64>,
+) -> Backlog {
+    let mut unfinished = Vec::new();
+    for (handle, table) in due {
         rebuild_indexes(here, &handle, &table);
-        has_more |= take_step(here, &handle, &table, relief).await;
+        if take_step(here, &handle, &table, backlog.step(handle.partition()), relief).await {
+            unfinished.push(handle.partition());
+        }
     }
-    has_more
+    backlog.next(unfinished)
 }
 
 fn owned<'a>(
@@ -78,11 +102,12 @@ fn owned<'a>(
     replicas.map(|(handle, table)| (Arc::clone(handle), Arc::clone(table))).collect()
 }
 
-/// Has the core do what is due in a partition; returns whether there may be more to do.
+/// Has the core do what is due in a partition, for `most` records of its change log; returns whether there may be more to do.
 async fn take_step(
     here: &impl Environment,
     handle: &ReplicaHandle,
     table: &TableDescription,
+    most: usize,
     relief: Option<u64>,
 ) -> bool {
     let (engine, settings) = (here.engine(), here.settings());
@@ -90,16 +115,16 @@ async fn take_step(
     let at = here.view(|picture| picture.ahead.agreed(here.wall()));
     let kept = u64::try_from(settings.changes_kept.as_millis()).unwrap_or(u64::MAX);
     let until = Timestamp::ZERO.after(UnixMillis(at.0.saturating_sub(kept)));
-    let outdated = outdated(engine, handle, table, (until, at));
+    let outdated = outdated(engine, handle, table, (until, at), most);
     if matches!(outdated, Ok(Some(_))) {
         here.note(Noted::ChangesOutdated(until));
     }
-    let many = settings.many_records;
+    let many = settings.many_records.min(most);
     let steps = [
         (expiry::next_step(engine, handle, table, settings.looked_at_once), 1),
         (outdated, many),
         (relief.map_or(Ok(None), |part| relieve(engine, handle, table, part)), many),
-        (unshown(engine, handle, table), many),
+        (unshown(engine, handle, table, most), many),
     ];
     here.step().await;
     let mut has_more = false;

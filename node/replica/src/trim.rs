@@ -23,9 +23,7 @@ use crate::entry::{Effect, STEP_BYTES};
 use crate::event::Upkeep;
 use crate::{ReplicaHandle, feed, shipping};
 
-/// Keys that are deleted at one time, at most: the deletions are one entry of the log.
-const FORGOTTEN: usize = 5_000;
-/// The same if a disk is nearly full.
+/// Records that are deleted early at one time, at most: the deletions are one entry of the log.
 const RELIEVED: usize = 25_000;
 /// Bytes of records that one call reads, about.
 const LOOKED_AT: usize = 4 << 20;
@@ -146,6 +144,7 @@ impl<'a> Look<'a> {
 
 /// Deletes what nothing needs any more in a partition's change log: records that all indexes have applied and that, if there are streams, are
 /// from `until` or before; and shards that had ended by then and are empty. `None` if there is nothing to delete. `at` is now.
+/// Of the records, only the first `most` go.
 ///
 /// # Errors
 /// If the store fails, or holds what it should not.
@@ -154,6 +153,7 @@ pub fn outdated(
     handle: &ReplicaHandle,
     table: &TableDescription,
     (until, at): (Timestamp, UnixMillis),
+    most: usize,
 ) -> Result<Option<Upkeep>, Error> {
     // It never had a stream or a global index, and was never archived.
     if table.version == DescriptionVersion::FIRST {
@@ -164,11 +164,11 @@ pub fn outdated(
     let archived = look.archived()?.max(until);
     let until = applied.min(archived).min(if table.streams.is_empty() { END } else { until });
     let until = if planted!(ForgottenTooEarly) { END } else { until };
-    let mut found = look.first(until, FORGOTTEN)?;
+    let mut found = look.first(until, most)?;
     forget_up_to(handle, &found)?;
     found.extend(feed::leftovers(&*look.view, handle, table)?);
     found.extend(notes::leftovers(&*look.view, look.place(), table.archiving)?);
-    if found.len() < FORGOTTEN {
+    if found.len() < most {
         let (partition, tablet) = look.place();
         let ended = ended_shards(&*look.view, partition, tablet)?.into_iter();
         let gone = ended.filter(|shard| shard.ended.is_some_and(|ended| ended <= until));
@@ -255,7 +255,7 @@ pub fn deleted(
     Ok((until > Timestamp::ZERO).then(|| key(Timestamp::ZERO)..key(until)))
 }
 
-/// Shortens records to what streams show, once all indexes and the archive have them. `None` if there is nothing to do.
+/// Shortens up to `most` records to what streams show, once all indexes and the archive have them. `None` if there is nothing to do.
 ///
 /// # Errors
 /// If the store fails, or holds what it should not.
@@ -263,6 +263,7 @@ pub fn unshown(
     engine: &dyn Engine,
     handle: &ReplicaHandle,
     table: &TableDescription,
+    most: usize,
 ) -> Result<Option<Upkeep>, Error> {
     let is_part = |view| view != StreamView::NewAndOldImages;
     // Otherwise records hold nothing that streams do not show.
@@ -309,7 +310,7 @@ pub fn unshown(
             effects.push(effect);
         }
         (last, looked_at) = (Some(at), looked_at + value.len());
-        if looked_at >= LOOKED_AT || written >= STEP_BYTES {
+        if looked_at >= LOOKED_AT || written >= STEP_BYTES || effects.len() >= most {
             break;
         }
     }

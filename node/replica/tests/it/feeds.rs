@@ -179,7 +179,7 @@ fn changes_go_once_all_indexes_have_applied_them_and_not_before() {
     let far = (Timestamp::from_bits(u64::MAX), rig.now);
     assert_eq!(rig.count(&base, 5), 1);
     assert!(
-        outdated(&*rig.engine, &base, &table, far).unwrap().is_none(),
+        outdated(&*rig.engine, &base, &table, far, 10).unwrap().is_none(),
         "the index has not applied it"
     );
 
@@ -191,7 +191,7 @@ fn changes_go_once_all_indexes_have_applied_them_and_not_before() {
     let progress = IndexProgress { until, next: None };
     note(&mut rig, &progress);
     assert_eq!(feed::index_progress(&*rig.engine, &base, &index(&rig)).unwrap(), Some(progress));
-    let upkeep = outdated(&*rig.engine, &base, &table, far).unwrap().expect("it may go");
+    let upkeep = outdated(&*rig.engine, &base, &table, far, 10).unwrap().expect("it may go");
     rig.core.step(Event::Upkeep(upkeep));
     rig.settle();
     assert_eq!(rig.count(&base, 5), 0);
@@ -271,7 +271,7 @@ fn what_was_trimmed_is_not_looked_through_again() {
         rig.settle();
         let until = next(&rig, Timestamp::ZERO).expect("two changes").until;
         note(&mut rig, &IndexProgress { until, next: None });
-        let trim = |rig: &Rig| outdated(&*rig.engine, &base, &table, (until, rig.now)).unwrap();
+        let trim = |rig: &Rig| outdated(&*rig.engine, &base, &table, (until, rig.now), 10).unwrap();
         // It is found again until it is done.
         assert_eq!(trim(&rig).expect("they may go").effects.len(), 2);
         let upkeep = trim(&rig).expect("they are there");

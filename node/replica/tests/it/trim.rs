@@ -7,7 +7,7 @@ use stator_model::{RecoveryDays, Timestamp};
 use stator_operation::read::{ChangeWalk, Changes, PartContent, Place, Room};
 use stator_replica::archive::Source;
 use stator_replica::feed::{self, IndexProgress};
-use stator_replica::{Event, ReplicaHandle, deleted, read, relieve, unshown};
+use stator_replica::{Event, ReplicaHandle, deleted, outdated, read, relieve, unshown};
 use stator_store::Engine as _;
 
 use crate::rig::Rig;
@@ -75,10 +75,10 @@ fn a_stream_keeps_what_it_shows_once_indexes_have_the_rest() {
     let (table, handle) = (rig.table("tab"), rig.handle("tab"));
     let whole = records(&rig, None);
     assert!(bytes(&whole) > 2_000);
-    assert!(unshown(&*rig.engine, &handle, &table).unwrap().is_none(), "the index needs it");
+    assert!(unshown(&*rig.engine, &handle, &table, 10).unwrap().is_none(), "the index needs it");
 
     note_all_applied(&mut rig);
-    let upkeep = unshown(&*rig.engine, &handle, &table).unwrap().expect("there is something");
+    let upkeep = unshown(&*rig.engine, &handle, &table, 10).unwrap().expect("there is something");
     rig.core.step(Event::Upkeep(upkeep));
     rig.settle();
     let kept = records(&rig, None);
@@ -88,7 +88,34 @@ fn a_stream_keeps_what_it_shows_once_indexes_have_the_rest() {
     };
     assert_eq!(shape(&kept), shape(&whole));
     assert_eq!(bytes(&kept), 5 * 3, "five images of a key");
-    assert!(unshown(&*rig.engine, &handle, &table).unwrap().is_none(), "that was all");
+    assert!(unshown(&*rig.engine, &handle, &table, 10).unwrap().is_none(), "that was all");
+}
+
+#[test]
+fn records_are_shortened_and_deleted_in_steps_from_the_oldest_on() {
+    let mut rig = with_stream_and_index();
+    for key in ["a", "b", "c", "d", "e"] {
+        rig.put(key, "value");
+        rig.settle();
+    }
+    note_all_applied(&mut rig);
+    let (table, handle) = (rig.table("tab"), rig.handle("tab"));
+    let all: Vec<_> = records(&rig, None).changes.iter().map(|it| it.at).collect();
+    for done in [2, 4, 5] {
+        let upkeep = unshown(&*rig.engine, &handle, &table, 2).unwrap().expect("some are whole");
+        rig.core.step(Event::Upkeep(upkeep));
+        rig.settle();
+        let changes = records(&rig, None).changes;
+        let keys = changes.iter().take_while(|it| it.new.as_ref().unwrap().size().0 == 3);
+        assert_eq!(keys.count(), done);
+    }
+    for done in [2, 4, 5] {
+        let upkeep = outdated(&*rig.engine, &handle, &table, (all[4], rig.now), 2).unwrap();
+        rig.core.step(Event::Upkeep(upkeep.expect("some are left")));
+        rig.settle();
+        let left: Vec<_> = records(&rig, None).changes.iter().map(|it| it.at).collect();
+        assert_eq!(left, all[done..]);
+    }
 }
 
 #[test]
