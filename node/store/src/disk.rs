@@ -47,6 +47,7 @@ mod fresh;
 mod gate;
 mod ingest;
 mod memory;
+mod memtables;
 mod open;
 mod overdue;
 mod pace;

@@ -1,4 +1,5 @@
-//! The thread that sets the [pace](super::pace) of compactions, and frees [deleted](super::deleted) files.
+//! The thread that sets the [pace](super::pace) of compactions, and frees [deleted](super::deleted) files and flushed
+//! [memtables](super::memtables).
 
 use std::io;
 use std::sync::Arc;
@@ -9,6 +10,7 @@ use std::time::Duration;
 use fjall::{AbstractTree as _, Database, Keyspace};
 
 use super::deleted::Deleted;
+use super::memtables::Memtables;
 use super::pace::Pace;
 
 /// How often it looks at the store.
@@ -32,11 +34,13 @@ impl Upkeep {
         let goes_on = move |pause| ends.recv_timeout(pause) == Err(RecvTimeoutError::Timeout);
         let run = move || {
             let (mut written, mut steps_left) = (db.seqno(), STEPS);
+            let mut memtables = Memtables::default();
             while goes_on(LOOK_EVERY / STEPS * steps_left) {
                 let before = std::mem::replace(&mut written, db.seqno());
                 let runs = keyspaces.iter().map(|keyspace| keyspace.tree.l0_run_count()).max();
                 pace.set(runs.filter(|_| written != before));
                 deleted.look(&keyspaces);
+                memtables.look(&keyspaces);
                 steps_left = STEPS;
                 while steps_left > 0 && deleted.step() && goes_on(LOOK_EVERY / STEPS) {
                     steps_left -= 1;
