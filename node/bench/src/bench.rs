@@ -298,8 +298,9 @@ impl Bench {
         })
     }
 
-    fn log(&self) -> PathBuf {
-        self.dir.path().join("stderr.log")
+    /// The standard error of all servers. It is beside [`Self::dir`], which is removed even if the run fails.
+    pub fn log(&self) -> PathBuf {
+        self.dir.path().with_extension("log")
     }
 }
 

@@ -216,7 +216,9 @@ impl<'a> Reporter<'a> {
         eprintln!("== {name}: {title}");
         self.bench.clear()?;
         let (neighbours, began) = (Neighbours::watch()?, clock::now());
-        let rows = run(&self.bench)?;
+        let rows = run(&self.bench).inspect_err(|_| {
+            eprintln!("== {name} failed; servers log to {}", self.bench.log().display());
+        })?;
         let seconds = clock::now().saturating_duration_since(began).as_secs_f64();
         let neighbours = neighbours.share()?;
         self.report.figures.push(Measured { name, title, how, seconds, neighbours, rows });

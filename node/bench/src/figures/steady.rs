@@ -10,7 +10,7 @@ use super::archive::{Admin, enable_recovery};
 use super::work::{Gets, NewItems};
 use crate::bench::{Bench, say};
 use crate::dynamo::{Requests, Session, TABLE, is_throttled, must_be_ok};
-use crate::error::Result;
+use crate::error::{Result, chain};
 use crate::figure::{Basis, Figure, Goal, Row};
 use crate::http::Response;
 use crate::load::{Fleet, Outcome, Until, Work};
@@ -47,6 +47,7 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
         let timer = scope.spawn(|| lateness(3 * third));
         clock::wait_until(clock::now() + third);
         let outcome = add_index(&node).and(load.join().expect("a load does not panic"));
+        let outcome = outcome.inspect_err(|_| say_slowest(&node));
         outcome.map(|outcome| (outcome, timer.join().expect("a timer does not panic")))
     })?;
     let [late_p99, late_p999] = [0.99, 0.999].map(|share| quantile(&late, share));
@@ -91,7 +92,8 @@ fn sustained_rate(bench: &Bench, third: Duration) -> Result<f64> {
             add_index(&node)?;
         }
         let work = Mixed::default();
-        let Outcome { requests, elapsed, .. } = fleet.closed(Until::Elapsed(third), &work)?;
+        let outcome = fleet.closed(Until::Elapsed(third), &work);
+        let Outcome { requests, elapsed, .. } = outcome.inspect_err(|_| say_slowest(&node))?;
         // A put that is throttled takes its get with it.
         let done = requests.saturating_sub(2 * work.throttled());
         let rate = done as f64 / elapsed.as_secs_f64();
@@ -115,6 +117,11 @@ fn start(bench: &Bench) -> Result<(Server, Fleet)> {
 fn add_index(node: &Server) -> Result<()> {
     let Session { mut requests, mut connection } = Session::open(node.address())?;
     must_be_ok("UpdateTable", &connection.call(requests.add_index(TABLE))?)
+}
+
+/// For a load that has failed: a request may have waited past its deadline, and only the running node knows for what.
+fn say_slowest(node: &Server) {
+    say(&slowest_steps(node).unwrap_or_else(|error| chain(&error)));
 }
 
 /// Where the time of the slowest requests went, in words.

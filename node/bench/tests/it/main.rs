@@ -93,3 +93,14 @@ fn one_wrong_reply_ends_the_measurement() {
         assert!(work.checked.into_inner() < 10_000);
     });
 }
+
+#[test]
+fn the_log_that_a_failure_names_outlasts_the_run() {
+    let dir = tempfile::tempdir().unwrap();
+    // In the place of a node, this program refuses the command `dev`.
+    let program = env!("CARGO_BIN_EXE_stator-bench");
+    let output = Command::new(program).args(["train", program]).arg(dir.path()).output().unwrap();
+    let message = String::from_utf8(output.stderr).unwrap();
+    let (_, log) = message.trim_end().split_once("its log: ").expect(&message);
+    assert!(fs::read_to_string(log).unwrap().contains("unrecognized subcommand"));
+}
