@@ -235,8 +235,9 @@ impl Applier {
     /// If the store fails or entries are out of order: the process must end.
     pub fn apply(&mut self, now: Duration, pace: Pace) -> Result<Round, Error> {
         let mut round = Round::default();
-        let tasks = self.lanes.take(|keyspace| {
-            let skips = pace == Pace::Considerate && self.engine.pressure(keyspace).should_skip();
+        let tasks = self.lanes.take(now, |keyspace, waited| {
+            let skips =
+                pace == Pace::Considerate && waited < self.engine.pressure(keyspace).delay();
             round.skipped += u64::from(skips);
             skips
         });

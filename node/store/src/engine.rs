@@ -2,6 +2,7 @@
 
 use std::ops::Bound;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use stator_model::TabletId;
@@ -207,16 +208,31 @@ pub struct Pressure {
 impl Pressure {
     /// Sealed memtables from which on commits to a keyspace are skipped.
     pub const SKIP_SEALED: usize = 3;
-    /// Runs in level 0 from which on commits to a keyspace are skipped.
+    /// Runs in level 0 from which on commits to a keyspace are skipped for a [`delay`](Self::delay).
     pub const SKIP_L0: usize = 18;
+    /// The same until they are compacted. Sealed memtables add to them, and at 30 fjall's `commit` sleeps.
+    pub const STOP_L0: usize = 26;
+    /// What each run between these two adds to the delay.
+    const DELAY: Duration = Duration::from_millis(100);
     /// Sealed memtables at which fjall's `commit` sleeps in steps of 100 ms.
     pub const STALL_SEALED: usize = 4;
 
-    /// Whether commits to the keyspace should wait until it has drained.
+    /// Whether work that can wait should leave the keyspace alone until it has drained.
     pub const fn should_skip(self) -> bool {
         self.sealed_memtables >= Self::SKIP_SEALED
             || self.l0_runs >= Self::SKIP_L0
             || self.memory_full
+    }
+
+    /// How long writes of clients wait before they are committed; [`Duration::MAX`] is until the keyspace has drained.
+    ///
+    /// A flush is soon over, but a compaction can outlast the deadline of a request. So level 0 slows writes before it stops them.
+    pub fn delay(self) -> Duration {
+        let waits_for_flush = self.sealed_memtables >= Self::SKIP_SEALED || self.memory_full;
+        if waits_for_flush || self.l0_runs >= Self::STOP_L0 {
+            return Duration::MAX;
+        }
+        (Self::SKIP_L0..=self.l0_runs).map(|_| Self::DELAY).sum()
     }
 }
 

@@ -1,7 +1,7 @@
 //! What waits to be applied: a queue for each keyspace.
 //!
 //! A commit to a keyspace whose flushes are behind sleeps in the store, on any thread, and holds up
-//! the commits to every other keyspace. So a keyspace that is behind is skipped until it has drained,
+//! the commits to every other keyspace. So a keyspace that is behind is skipped, for a delay or until it has drained,
 //! and what is for it waits here. How much and how long is bounded: beyond [`Limits`] the keyspace is
 //! reported as behind, and leaders refuse writes to it.
 //!
@@ -84,8 +84,12 @@ impl Lanes {
     }
 
     /// Tasks for one round, from keyspaces that are not to be skipped. One that got nothing because the
-    /// round was full is first in the next.
-    pub(super) fn take(&mut self, mut skips: impl FnMut(u8) -> bool) -> Vec<ApplyTask> {
+    /// round was full is first in the next. `skips` gets a keyspace, and how long its oldest task has waited.
+    pub(super) fn take(
+        &mut self,
+        now: Duration,
+        mut skips: impl FnMut(u8, Duration) -> bool,
+    ) -> Vec<ApplyTask> {
         let (mut round, mut budget) = (Vec::new(), ROUND_BYTES);
         let turns = self.lanes.range(self.next..).chain(self.lanes.range(..self.next));
         let waiting = turns.filter(|(_, lane)| !lane.waiting.is_empty());
@@ -96,7 +100,7 @@ impl Lanes {
                 break;
             }
             let Some(lane) = self.lanes.get_mut(&keyspace) else { continue };
-            if !skips(keyspace) {
+            if !skips(keyspace, lane.waited(now)) {
                 lane.take(&mut budget, &mut round);
             } else if planted!(EntriesOvertaken) {
                 lane.waiting.rotate_left(1);
@@ -144,8 +148,11 @@ impl Lane {
     }
 
     fn exceeds(&self, limits: Limits, now: Duration) -> bool {
-        let oldest = self.waiting.front().map_or(now, |waiting| waiting.since);
-        self.bytes > limits.bytes || now.saturating_sub(oldest) > limits.wait
+        self.bytes > limits.bytes || self.waited(now) > limits.wait
+    }
+
+    fn waited(&self, now: Duration) -> Duration {
+        self.waiting.front().map_or(Duration::ZERO, |oldest| now.saturating_sub(oldest.since))
     }
 }
 

@@ -86,6 +86,26 @@ fn writes_are_refused_once_the_oldest_has_waited_too_long_and_taken_again_after(
 }
 
 #[test]
+fn a_long_compaction_slows_writes_before_it_stops_them() {
+    let is_applied = |l0_runs, millis| {
+        let mut rig = Rig::with_table();
+        let pressure = Pressure { l0_runs, ..Pressure::default() };
+        rig.engine.set_pressure(rig.handle("tab").tablet().keyspace, pressure);
+        let write = rig.put("k", "1");
+        rig.settle();
+        rig.uptime += Duration::from_millis(millis);
+        rig.settle();
+        is_done(&write)
+    };
+    assert!(is_applied(Pressure::SKIP_L0 - 1, 0));
+    for (runs, delay) in [(Pressure::SKIP_L0, 100), (Pressure::STOP_L0 - 1, 800)] {
+        assert!(!is_applied(runs, delay - 1), "{runs} runs do not slow writes");
+        assert!(is_applied(runs, delay), "{runs} runs stop writes");
+    }
+    assert!(!is_applied(Pressure::STOP_L0, 5_000));
+}
+
+#[test]
 fn writes_are_refused_once_too_much_waits() {
     let mut rig = Rig::blank();
     let limits = Limits { bytes: 10_000, ..Limits::default() };
