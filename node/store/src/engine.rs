@@ -218,10 +218,8 @@ impl Pressure {
     pub const STALL_SEALED: usize = 4;
 
     /// Whether work that can wait should leave the keyspace alone until it has drained.
-    pub const fn should_skip(self) -> bool {
-        self.sealed_memtables >= Self::SKIP_SEALED
-            || self.l0_runs >= Self::SKIP_L0
-            || self.memory_full
+    pub fn should_skip(self) -> bool {
+        !self.delay().is_zero()
     }
 
     /// How long writes of clients wait before they are committed; [`Duration::MAX`] is until the keyspace has drained.
