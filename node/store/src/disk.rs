@@ -95,7 +95,7 @@ pub struct FjallEngine {
     db: Database,
 }
 
-/// What the store takes up, in bytes.
+/// What the store takes up. Sizes are in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
     /// Memtables, those being flushed included.
@@ -104,6 +104,8 @@ pub struct Usage {
     pub tables: u64,
     /// Journals, preallocated space included.
     pub journals: u64,
+    /// Runs in level 0 of the keyspace that has the most: see [`Pressure::delay`].
+    pub l0_runs: usize,
 }
 
 impl FjallEngine {
@@ -143,6 +145,7 @@ impl FjallEngine {
             memtables: self.db.write_buffer_size(),
             tables: self.keyspaces.iter().map(Keyspace::disk_space).sum(),
             journals,
+            l0_runs: self.keyspaces.iter().map(|it| it.tree.l0_run_count()).max().unwrap_or(0),
         })
     }
 

@@ -20,6 +20,7 @@ pub(crate) struct StoreMetrics {
     memtable: IntGauge,
     journal: IntGauge,
     table: IntGauge,
+    l0_runs: IntGauge,
 }
 
 impl StoreMetrics {
@@ -34,7 +35,7 @@ impl StoreMetrics {
             skips: counter(
                 registry,
                 "stator_store_skips_total",
-                "Times that the node skipped a keyspace, because its flushes are late.",
+                "Times that the node skipped a keyspace, because its flushes or compactions are late.",
             )?,
             persist_duration: histogram(
                 registry,
@@ -57,6 +58,11 @@ impl StoreMetrics {
                 "stator_store_table_bytes",
                 "Bytes of table files. Updated once a second.",
             )?,
+            l0_runs: gauge(
+                registry,
+                "stator_store_level0_runs",
+                "Runs in level 0 of the keyspace that has the most. Its writes slow down at 18 and stop at 26. Updated once a second.",
+            )?,
         })
     }
 
@@ -77,6 +83,7 @@ impl StoreMetrics {
     /// Sets the size of the store.
     pub(crate) fn uses(&self, usage: Usage) {
         self.memtable.set(signed(usage.memtables));
+        self.l0_runs.set(i64::try_from(usage.l0_runs).unwrap_or(i64::MAX));
         self.journal.set(signed(usage.journals));
         self.table.set(signed(usage.tables));
     }
