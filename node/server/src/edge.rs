@@ -21,6 +21,7 @@ mod limits;
 mod listen;
 mod record;
 mod reply;
+mod runtime;
 mod sidecars;
 mod signatures;
 mod socket;
@@ -48,6 +49,7 @@ pub use limits::Limits;
 pub(crate) use listen::accept_failed;
 pub use listen::{Listener, Port};
 pub(crate) use reply::{CHECKSUM, REQUEST_ID};
+pub use runtime::runtime;
 
 use self::budget::Budget;
 use self::sidecars::Sidecars;

@@ -14,7 +14,7 @@ use super::signals::FirstSignal;
 use crate::admin::{self, Admin, Health, Phase};
 use crate::clock;
 use crate::config::ClientTls;
-use crate::edge::{Certificate, Edge, Limits, Listener, Port, Service};
+use crate::edge::{self, Certificate, Edge, Limits, Listener, Port, Service};
 use crate::metrics::Metrics;
 use crate::priority::give_way;
 use crate::turns::{Apart, threads, threads_apart};
@@ -161,7 +161,7 @@ pub(super) struct Workers {
 impl Workers {
     /// Those of so many nodes. Reads of the store block them, hence so many.
     pub(super) fn start(nodes: usize) -> Result<Self, StartError> {
-        let edge = runtime("edge", nodes * threads()).map_err(StartError::Threads)?;
+        let edge = edge::runtime(nodes * threads()).map_err(StartError::Threads)?;
         let mut apart = builder("apart", threads_apart());
         let apart = apart.on_thread_start(give_way).build().map_err(StartError::Threads)?;
         Ok(Self { edge, apart: Apart::new(apart.handle().clone()), threads_apart: apart })

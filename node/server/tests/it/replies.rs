@@ -258,6 +258,22 @@ fn answers_that_keep_their_threads_leave_some_to_others() {
     }
 }
 
+/// A request that comes alone is run by the thread that watched the sockets.
+#[test]
+fn requests_are_read_while_a_single_one_blocks_its_thread() {
+    let lock = Arc::new(RwLock::new(()));
+    let server = Server::with(Script::Blocks(Arc::clone(&lock)), Limits::default());
+    let mut client = server.connect();
+    for round in 0..50 {
+        let locked = lock.write().expect("no panic");
+        client.send(call("Scan", r#"{"TableName": "tab"}"#));
+        server.await_calls(2 * round + 1, 2 * round);
+        server.ask(call("ListTables", "{}")).expect("200 OK", &reply_json(0));
+        drop(locked);
+        client.response().expect("200 OK", &reply_json(0));
+    }
+}
+
 #[test]
 fn a_large_answer_that_is_not_read_leaves_room_for_small_ones() {
     let chars = Arc::new(AtomicUsize::new(24 << 20));

@@ -11,7 +11,7 @@ use stator_catalog::AccessKey;
 use stator_operation::{Operation, Reply, Request};
 use stator_protocol::ApiError;
 use stator_server::clock;
-use stator_server::edge::{Apart, Edge, Limits, Port, Sent, Service};
+use stator_server::edge::{self, Apart, Edge, Limits, Port, Sent, Service};
 use stator_server::metrics::Metrics;
 use tokio::runtime::Runtime;
 use tokio::sync::{Semaphore, oneshot};
@@ -134,11 +134,7 @@ impl Server {
         limits: Limits,
         change: impl FnOnce(Edge<Double>) -> Edge<Double>,
     ) -> Self {
-        let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(limits.threads.max(2))
-            .enable_all()
-            .build()
-            .expect("threads");
+        let runtime = edge::runtime(limits.threads.max(2)).expect("threads");
         let metrics = Arc::new(Metrics::new().expect("names differ"));
         let calls = Arc::new((Mutex::new(Calls::default()), Condvar::new()));
         let double = Double { script, calls: Arc::clone(&calls) };
