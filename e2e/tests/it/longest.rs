@@ -4,6 +4,7 @@
 //! with others, so there it counts how long another client's large requests take meanwhile.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::thread;
 use std::time::Duration;
 
@@ -49,17 +50,16 @@ async fn requests_at_the_edges_take_little() {
         cluster.put_access_key((client, SECRET)).await;
     }
     make_table(&cluster.retrying_client(), TABLE, KeyAttribute::new("pk", 'S'), None).await;
-    let mut connections = [(); 2].map(|()| Connection::new(cluster.address(0)));
     let mut all: BTreeMap<&str, Vec<(Taken, u64)>> = BTreeMap::new();
     let mut repeated = 0;
     let first = std::env::var("STATOR_SEED").map_or(FIRST, |it| it.parse().expect("a number"));
     for seed in LONGEST.into_iter().chain(first..first + run::cases(NEW)) {
         let (names, requests): (Vec<_>, Vec<_>) = requests(seed).into_iter().unzip();
-        let mut least = measure(cluster.process(0), &mut connections, &requests);
+        let mut least = measure(cluster.process(0), cluster.address(0), &requests);
         for _ in 1..run::cases(1).min(3) {
             if least.iter().any(|it| it.thread.max(it.others_wait) > DOUBTFUL) {
                 repeated += 1;
-                let again = measure(cluster.process(0), &mut connections, &requests);
+                let again = measure(cluster.process(0), cluster.address(0), &requests);
                 for (least, again) in least.iter_mut().zip(again) {
                     least.thread = least.thread.min(again.thread);
                     least.others_wait = least.others_wait.min(again.others_wait);
@@ -102,7 +102,8 @@ fn requests(seed: u64) -> Vec<(&'static str, Vec<u8>)> {
 }
 
 /// Sends the requests alone, and then once more beside those of the other client.
-fn measure(process: u32, [own, other]: &mut [Connection; 2], requests: &[Vec<u8>]) -> Vec<Taken> {
+fn measure(process: u32, address: SocketAddr, requests: &[Vec<u8>]) -> Vec<Taken> {
+    let mut own = Connection::new(address);
     let alone = |request: &Vec<u8>| {
         let effort = Effort::of(process);
         own.ask(request);
@@ -110,10 +111,12 @@ fn measure(process: u32, [own, other]: &mut [Connection; 2], requests: &[Vec<u8>
         Taken { thread, others_wait: Duration::ZERO, mib: effort.memory() >> 10 }
     };
     let mut all: Vec<Taken> = requests.iter().map(alone).collect();
+    // Not earlier: the node closes idle connections.
+    let mut other = Connection::new(address);
     for (request, taken) in requests.iter().zip(&mut all) {
         taken.others_wait = thread::scope(|scope| {
             let asked = scope.spawn(|| own.ask(request));
-            longest_wait(other, || asked.is_finished())
+            longest_wait(&mut other, || asked.is_finished())
         });
     }
     all
