@@ -1,5 +1,7 @@
 //! One of two servers that take turns: its load, and what each turn cost.
 
+use std::time::Duration;
+
 use crate::error::Result;
 use crate::load::{Fleet, Outcome, Until, Work};
 use crate::proc::Spent;
@@ -48,14 +50,36 @@ impl<'a, W: Work> Side<'a, W> {
     /// # Errors
     /// If a reply is wrong.
     pub fn turn_and(&mut self, until: Until, rest: impl FnOnce() -> Result<()>) -> Result<Turn> {
+        let turn = self.measure(|fleet, work| {
+            let outcome = fleet.closed(until, work)?;
+            rest().map(|()| outcome)
+        })?;
+        Ok(self.record(turn))
+    }
+
+    /// The faster of two turns. A thread for each connection costs the client more than a fast server needs for the reply; one
+    /// thread for all leaves connections idle while a reply is late.
+    ///
+    /// # Errors
+    /// If a reply is wrong.
+    pub fn fastest_turn(&mut self, length: Duration) -> Result<Turn> {
+        let many = self.measure(|fleet, work| fleet.closed(Until::Elapsed(length), work))?;
+        let one = self.measure(|fleet, work| fleet.round_robin(length, work))?;
+        Ok(self.record(if one.outcome.rate() > many.outcome.rate() { one } else { many }))
+    }
+
+    fn measure(&mut self, load: impl FnOnce(&mut Fleet, &W) -> Result<Outcome>) -> Result<Turn> {
         let before = self.server.usage()?;
-        let outcome = self.fleet.closed(until, &self.work)?;
-        rest()?;
+        let outcome = load(&mut self.fleet, &self.work)?;
         let spent = self.server.usage()?.since(&before);
         let micros = spent.micros_each(outcome.requests);
-        self.micros.push(micros);
-        self.rates.push(outcome.rate());
         Ok(Turn { outcome, spent, micros })
+    }
+
+    fn record(&mut self, turn: Turn) -> Turn {
+        self.micros.push(turn.micros);
+        self.rates.push(turn.outcome.rate());
+        turn
     }
 }
 

@@ -21,7 +21,8 @@ pub const FIGURE: Figure = Figure {
     name: "peer",
     title: "Beside Dynoxide 3.2",
     how: "32 keep-alive connections ask for 1,000 items of 1 KB, strongly consistent, and then put new ones. In \
-          turns Dynoxide, with its SQLite in a file, and the node. The client checks each reply, and its core \
+          turns Dynoxide, with its SQLite in a file, and the node. Each is asked by 32 threads and then by one, and \
+          its higher rate counts. The client checks each reply, and its core \
           can limit the rate of the node; it does not limit the ratio by CPU time.",
     run,
 };
@@ -53,14 +54,14 @@ fn compare<W: Work>(
     (what, goal): (&str, Option<Goal>),
     (first, work): (u64, impl Fn() -> W),
 ) -> Result<Vec<Row>> {
-    let turn = Until::Elapsed(Duration::from_secs(bench.scale.choose(1, 2, 10)));
+    let turn = Duration::from_secs(bench.scale.choose(1, 2, 10));
     let mut peer = Side::open(peer, CONNECTIONS, first, work())?;
     let mut node = Side::open(node, CONNECTIONS, first, work())?;
-    peer.warm_up(turn)?;
-    node.warm_up(turn)?;
+    peer.warm_up(Until::Elapsed(turn))?;
+    node.warm_up(Until::Elapsed(turn))?;
     let (mut by_rate, mut by_cpu) = (Vec::new(), Vec::new());
     for _ in 0..bench.scale.pairs() {
-        let (peer, node) = (peer.turn(turn)?, node.turn(turn)?);
+        let (peer, node) = (peer.fastest_turn(turn)?, node.fastest_turn(turn)?);
         by_rate.push(node.outcome.rate() / peer.outcome.rate());
         by_cpu.push(peer.micros / node.micros);
     }
