@@ -153,7 +153,7 @@ impl<C: Clone + Eq> Turns<C> {
 }
 
 /// Has another thread of the runtime watch the sockets. If the one that did has found only one task, it has woken no other, and
-/// nothing is read until that task returns.
+/// nothing is read until that task returns or the watchdog of [`crate::edge::runtime()`] steps in, which takes milliseconds.
 fn wake_another_thread() {
     // The last task is kept for this thread. Another one is woken for the first.
     for _ in 0..2 {

@@ -13,7 +13,7 @@ use std::{io, thread};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::Notify;
 
-/// How often the watchdog looks while a thread is awake. Sockets are left alone for two periods at most.
+/// How often the watchdog looks while a thread is awake. It finds a blocked one at the first or second look.
 const PERIOD: Duration = Duration::from_millis(5);
 
 /// Starts a runtime that reads requests as long as one of its threads is not blocked.
