@@ -160,8 +160,9 @@ impl Fleet {
         let results = std::thread::scope(|scope| {
             let drive = |connection| {
                 scope.spawn(move || {
-                    ready.wait();
+                    // Before the clock starts: allocating all histograms takes milliseconds.
                     let mut driver = Driver::new(address, connection, next);
+                    ready.wait();
                     let result = driver.drive(*origin.get_or_init(clock::now), work, due);
                     if result.is_err() {
                         // The others must not go on for a measurement that is lost.
