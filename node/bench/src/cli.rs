@@ -221,7 +221,11 @@ impl<'a> Reporter<'a> {
         })?;
         let seconds = clock::now().saturating_duration_since(began).as_secs_f64();
         let neighbours = neighbours.share()?;
-        self.report.figures.push(Measured { name, title, how, seconds, neighbours, rows });
+        let figure = Measured { name, title, how, seconds, neighbours, rows };
+        if let Some(why) = self.report.why_void(&figure) {
+            eprintln!("== {name}: rates and latencies are void: {why}");
+        }
+        self.report.figures.push(figure);
         self.report.write_json(&self.place.out)?;
         self.report.write_page(&self.page)
     }

@@ -98,16 +98,43 @@ impl Report {
                 );
             }
         }
-        page
+        page + &self.void_figures()
+    }
+
+    /// Why the wall-clock results of a figure are void, if it has any with a goal and they are.
+    pub fn why_void(&self, figure: &Measured) -> Option<String> {
+        let load = self.circumstances.load_before;
+        if !figure.rows.iter().any(|row| row.goal.is_some() && row.basis == Basis::Wall) {
+            None
+        } else if load > QUIET_LOAD {
+            Some(format!("the load average before the run was {load:.2}"))
+        } else if figure.neighbours > QUIET_SHARE {
+            let percent = 100.0 * figure.neighbours;
+            Some(format!("the host, the kernel or other programs took {percent:.1} % of the cores"))
+        } else {
+            None
+        }
     }
 
     /// Whether a value means anything on this machine.
     fn is_trusted(&self, figure: &Measured, row: &Row) -> bool {
-        let was_quiet =
-            self.circumstances.load_before <= QUIET_LOAD && figure.neighbours <= QUIET_SHARE;
-        !row.value.median.is_nan() && (row.basis != Basis::Wall || was_quiet)
+        !row.value.median.is_nan() && (row.basis != Basis::Wall || self.why_void(figure).is_none())
+    }
+
+    /// Names the figures that lack rows. Without this, the page of a busy machine would seem to miss fewer goals.
+    fn void_figures(&self) -> String {
+        let line = |figure: &Measured| {
+            let why = self.why_void(figure)?;
+            Some(format!("- {} (`{}`): {why}.\n", figure.title, figure.name))
+        };
+        let list: String = self.figures.iter().filter_map(line).collect();
+        if list.is_empty() { list } else { format!("{VOID}{list}") }
     }
 }
+
+const VOID: &str = "\n## Not shown\n\n\
+    The rates and latencies of these figures are void, so this run does not show that they meet their goals. \
+    `stator-bench run NAME` measures one again.\n\n";
 
 const INTRODUCTION: &str = "# Benchmarks\n\n\
     `make bench` writes this page, and every sample to `target/bench/results.json`. Most figures are ratios to what this machine can do \
@@ -228,6 +255,17 @@ mod tests {
         assert!(!unknown.contains(": memory |"), "{unknown}");
         assert!(!report(0.1, 0.2, Basis::Wall).contains(": speed |"));
         assert!(!report(2.0, 0.0, Basis::Wall).contains(": speed |"));
+    }
+
+    #[test]
+    fn a_figure_with_void_rows_is_named_with_the_cause() {
+        let taken = "- X (`x`): the host, the kernel or other programs took 20.0 % of the cores.\n";
+        assert!(report(0.1, 0.2, Basis::Wall).ends_with(taken));
+        let loaded = "- X (`x`): the load average before the run was 2.00.\n";
+        assert!(report(2.0, 0.0, Basis::Wall).ends_with(loaded));
+        for whole in [report(0.1, 0.01, Basis::Wall), report(2.0, 0.2, Basis::Cpu)] {
+            assert!(!whole.contains("Not shown"), "{whole}");
+        }
     }
 
     #[test]
