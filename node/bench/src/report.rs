@@ -146,13 +146,12 @@ const INTRODUCTION: &str = "# Benchmarks\n\n\
 fn verdict(row: &Row, goal: &Goal) -> String {
     let [low, high] = [row.value.low, row.value.high].map(|end| goal.verdict(end));
     let verdict = goal.verdict(row.value.median);
-    match (verdict, low == high) {
-        (Verdict::Meets, _) => String::new(),
-        (Verdict::Misses | Verdict::BelowFloor, true) => format!(": {verdict}"),
-        (Verdict::Misses | Verdict::BelowFloor, false) => {
-            format!(": {verdict}, but not for certain")
-        }
-    }
+    let is_certain = match verdict {
+        Verdict::Meets => return String::new(),
+        Verdict::Misses => low != Verdict::Meets && high != Verdict::Meets,
+        Verdict::BelowFloor => low == high,
+    };
+    if is_certain { format!(": {verdict}") } else { format!(": {verdict}, but not for certain") }
 }
 
 fn interval(row: &Row) -> String {
@@ -246,6 +245,13 @@ mod tests {
         let row = Row::sampled("ratio", "x", Basis::Cpu, vec![1.3, 1.42, 1.6]);
         let page = report_of(0.1, 0.0, row.held_to(Goal::at_most(1.4, 1.8)));
         assert!(page.contains("≤ 1.40: **misses its goal**, but not for certain |"), "{page}");
+    }
+
+    #[test]
+    fn a_goal_outside_the_interval_is_missed_for_certain() {
+        let row = Row::sampled("ratio", "x", Basis::Cpu, vec![4.8, 5.3, 5.6]);
+        let page = report_of(0.1, 0.0, row.held_to(Goal::at_least(10.0, 5.0)));
+        assert!(page.contains("≥ 10.0: **misses its goal** |"), "{page}");
     }
 
     #[test]
