@@ -17,6 +17,7 @@ use stator_replica::{Event, Published};
 use stator_store::Engine;
 
 use crate::archive::ArchiveSettings;
+use crate::intervals::Intervals;
 use crate::regions::RegionSettings;
 use crate::shared::Shared;
 use crate::splits::SplitCause;
@@ -151,6 +152,8 @@ pub struct Settings {
     pub looked_at_once: usize,
     /// A change log of which one step changes so many records may have more that are due.
     pub many_records: usize,
+    /// How often background work is done.
+    pub intervals: Intervals,
     /// How tables are archived.
     pub archive: ArchiveSettings,
     /// How long the steps of transactions take.

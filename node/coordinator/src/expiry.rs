@@ -3,8 +3,6 @@
 //! A delete of the service is a write like any other and goes the same way. Clients go first: few are under way at one time,
 //! and as long as there are more, the node takes as long a rest as each round took.
 
-use std::time::Duration;
-
 use stator_model::{Expiry, TableStatus, UnixMillis};
 use stator_operation::ItemCommand;
 use stator_replica::expiry;
@@ -12,25 +10,24 @@ use stator_replica::expiry;
 use crate::items::write;
 use crate::{Environment, Noted};
 
-/// How often items that have expired are looked for.
-const LOOK_EVERY: Duration = Duration::from_secs(5);
-/// How often among all of them. In between only those are that have expired since: what was deleted is in the way of a look
-/// for a while.
-const LOOK_FOR_ALL_EVERY: Duration = Duration::from_secs(20);
+/// Intervals between two searches for all expired items. The searches in between find only those that have expired since: what was
+/// deleted slows a search down for a while.
+const INTERVALS_TO_FULL_SEARCH: u32 = 4;
 
 /// Deletes what has expired, for ever.
 pub async fn run(here: &impl Environment) {
+    let interval = here.settings().intervals.expiry;
     let (mut since, mut all_at) = (Expiry::default(), here.now());
     loop {
         let (began, now) = (here.now(), here.wall());
         if began >= all_at {
-            (since, all_at) = (Expiry::default(), began + LOOK_FOR_ALL_EVERY);
+            (since, all_at) = (Expiry::default(), began + interval * INTERVALS_TO_FULL_SEARCH);
         }
         let is_done = expire_since(here, since, now).await;
         if is_done {
             since = Expiry::end_of_due(now);
         }
-        let pause = if is_done { LOOK_EVERY } else { here.now() - began };
+        let pause = if is_done { interval } else { here.now() - began };
         here.sleep(pause).await;
     }
 }

@@ -14,13 +14,11 @@ use stator_replica::{Event, ReplicaHandle, deleted, expiry, outdated, rebuild, r
 use self::backlog::Backlog;
 use crate::{Environment, Noted};
 
-/// How often partitions are looked at.
-const LOOK_EVERY: Duration = Duration::from_secs(10);
-/// The same for those that have more to do than is done at one time.
+/// How often partitions are looked at that have more to do than is done at one time.
 const GO_ON_AFTER: Duration = Duration::from_millis(100);
-/// How often change logs give space back.
-const GIVE_BACK_EVERY: Duration = Duration::from_secs(60);
-/// The same, and how often the oldest records go, where the disk is nearly full.
+/// Change logs give space back once in so many intervals.
+const INTERVALS_TO_GIVE_BACK: u32 = 6;
+/// Where the disk is nearly full, they do at least so often, and their oldest records go.
 const RELIEVE_EVERY: Duration = Duration::from_secs(2);
 
 const UNREADABLE: &str = "a partition's records cannot be read";
@@ -30,11 +28,13 @@ type Held = (Arc<ReplicaHandle>, Arc<TableDescription>);
 
 /// Keeps all records here in order, for ever.
 pub async fn run(here: &impl Environment) {
-    let (mut pause, mut is_nearly_full, mut given_back) = (LOOK_EVERY, false, here.now());
+    let interval = here.settings().intervals.upkeep;
+    let relieve_every = interval.min(RELIEVE_EVERY);
+    let (mut pause, mut is_nearly_full, mut given_back) = (interval, false, here.now());
     let (mut backlog, mut looked) = (Backlog::default(), here.now());
     loop {
         here.sleep(pause).await;
-        let every = if is_nearly_full { RELIEVE_EVERY } else { GIVE_BACK_EVERY };
+        let every = if is_nearly_full { relieve_every } else { interval * INTERVALS_TO_GIVE_BACK };
         let gives_back = here.now() >= given_back + every;
         if gives_back {
             given_back = here.now();
@@ -45,7 +45,7 @@ pub async fn run(here: &impl Environment) {
         is_nearly_full = relief.is_some();
         let may_go = gives_back && !here.settings().keeps_streams;
         let mut due = here.view(|picture| owned(picture.led()));
-        if backlog.is_empty() || is_nearly_full || here.now() >= looked + LOOK_EVERY {
+        if backlog.is_empty() || is_nearly_full || here.now() >= looked + interval {
             looked = here.now();
         } else {
             due.retain(|(handle, _)| backlog.contains(handle.partition()));
@@ -54,8 +54,8 @@ pub async fn run(here: &impl Environment) {
         backlog = take_steps(here, due, &backlog, relief.filter(|_| may_go)).await;
         pause = match backlog.is_empty() {
             false => GO_ON_AFTER,
-            true if is_nearly_full => RELIEVE_EVERY,
-            true => LOOK_EVERY.saturating_sub(here.now().saturating_sub(looked)).max(GO_ON_AFTER),
+            true if is_nearly_full => relieve_every,
+            true => interval.saturating_sub(here.now().saturating_sub(looked)).max(GO_ON_AFTER),
         };
     }
 }

@@ -41,6 +41,7 @@ mod audit;
 mod check;
 mod encryption;
 mod global_indexes;
+mod intervals;
 mod memory;
 #[cfg(test)]
 mod reference;
@@ -53,6 +54,7 @@ pub use audit::Audit;
 pub use check::Problem;
 pub use encryption::Encryption;
 pub use global_indexes::GlobalIndexes;
+pub use intervals::Intervals;
 pub use memory::Memory;
 pub use repair::Repair;
 pub use streams::Streams;
@@ -99,6 +101,9 @@ pub struct Config {
     /// How far global indexes may be behind.
     #[serde(default)]
     pub global_indexes: GlobalIndexes,
+    /// How often background work is done: each from `1s` to `10m`. Shorter intervals suit tests, and cost more CPU.
+    #[serde(default)]
+    pub intervals: Intervals,
     /// The AWS region to answer as: `us-east-1`, if absent.
     #[serde(default = "region")]
     pub region: String,

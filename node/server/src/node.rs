@@ -37,7 +37,7 @@ use stator_catalog::Catalog;
 use stator_coordinator::archive::ArchiveSettings;
 use stator_coordinator::regions::RegionSettings;
 use stator_coordinator::transactions::TransactionSettings;
-use stator_coordinator::{Settings, Shared, leader_of};
+use stator_coordinator::{Intervals, Settings, Shared, leader_of};
 use stator_model::{NodeId, PartitionId, ReplicaId, STREAM_KEPT_MILLIS, StartNumber};
 use stator_operation::transfer::SHORTEST_PERIOD;
 use stator_operation::{ServiceInfo, TableReference};
@@ -79,6 +79,7 @@ const SETTINGS: Settings = Settings {
     keeps_streams: false,
     looked_at_once: 2_000,
     many_records: 1_000,
+    intervals: Intervals::SERVER,
     archive: ArchiveSettings::SERVER,
     transactions: TransactionSettings::SERVER,
     regions: RegionSettings::SERVER,

@@ -3,10 +3,10 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use stator_coordinator::Settings;
 use stator_coordinator::archive::ArchiveSettings;
 use stator_coordinator::regions::RegionSettings;
 use stator_coordinator::transactions::TransactionSettings;
+use stator_coordinator::{Intervals, Settings};
 use stator_replica::STALENESS;
 
 use crate::plan::Plan;
@@ -26,6 +26,7 @@ const SETTINGS: Settings = Settings {
     looked_at_once: 3,
     // As long as there is anything to do, there may be more.
     many_records: 1,
+    intervals: Intervals::SERVER,
     archive: ArchiveSettings::SERVER,
     transactions: TransactionSettings::SERVER,
     regions: RegionSettings::SERVER,

@@ -18,8 +18,6 @@ use stator_replica::ReplicaHandle;
 use crate::operators::{Order, operate};
 use crate::{Environment, Noted, RETRY_AFTER, throughput};
 
-/// How long a window of load is, and how often partitions are judged.
-const WINDOW: Duration = Duration::from_secs(5);
 /// The size above which a partition is split, unless its table names another.
 const PARTITION_BYTES: u64 = 10 << 30;
 /// Neither heat nor size give a table more than so many for each node.
@@ -63,10 +61,11 @@ struct Watched {
 
 /// Has the partitions here be split that need it, for ever.
 pub async fn watch(here: &impl Environment) {
+    let window = here.settings().intervals.load;
     let mut all: BTreeMap<PartitionId, Watched> = BTreeMap::new();
     loop {
         let began = here.now();
-        join(here.sleep(WINDOW), split_due(here, &mut all, began + WINDOW)).await;
+        join(here.sleep(window), split_due(here, &mut all, began + window)).await;
         let length = here.now().saturating_sub(began);
         here.view(|picture| {
             all.retain(|id, _| picture.replicas.contains_key(id));

@@ -3,7 +3,8 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use super::{
-    Advertise, Cluster, Config, GlobalIndexes, Listen, Memory, Node, Repair, Streams, Tls,
+    Advertise, Cluster, Config, GlobalIndexes, Intervals, Listen, Memory, Node, Repair, Streams,
+    Tls,
 };
 use crate::cli::Storage;
 
@@ -25,6 +26,7 @@ globalIndexes: {maxLag: 30s, maxLagMib: 256}
 acceptedRegions: [eu-west-1, eu-central-1]
 memory: {cacheMib: 1024, writeBufferMib: 64}
 shutdownDelaySeconds: 0
+intervals: {expiry: 1s, upkeep: 10m, load: 2s, regions: 3s}
 "#;
 
 fn parse(text: &str) -> Result<Config, String> {
@@ -94,6 +96,12 @@ fn a_good_document_is_read() {
         accepted_regions: ["eu-west-1", "eu-central-1"].map(str::to_owned).to_vec(),
         memory: Memory { cache_mib: NonZeroU32::new(1024), write_buffer_mib: NonZeroU32::new(64) },
         shutdown_delay_seconds: 0,
+        intervals: Intervals {
+            expiry: Duration::from_secs(1),
+            upkeep: Duration::from_mins(10),
+            load: Duration::from_secs(2),
+            regions: Duration::from_secs(3),
+        },
     };
     assert_eq!(parse(GOOD), Ok(expected));
 }
@@ -127,6 +135,7 @@ listen: {client: "127.0.0.1:0", peer: "127.0.0.1:0", admin: "127.0.0.1:0"}
     assert_eq!(config.max_staleness_millis, 1_000);
     assert_eq!(config.repair, Repair::default());
     assert_eq!(config.streams, Streams::default());
+    assert_eq!(config.intervals, Intervals::default());
     assert_eq!(config.global_indexes, GlobalIndexes::default());
     assert_eq!(config.accepted_regions, Vec::<String>::new());
     assert_eq!(config.memory, Memory::default());
@@ -141,6 +150,14 @@ fn an_unknown_field_is_refused_with_its_line_and_path() {
     check("zone: zone-a", "zoen: a", "node.yaml:5: node.zoen: unknown field");
     check("region: eu-west-1", "regoin: eu-west-1", "node.yaml:11: regoin: unknown field");
     check("data: /var/lib/stator\n", "", "missing field `data`");
+}
+
+#[test]
+fn an_interval_out_of_range_is_refused() {
+    for wrong in ["0s", "601s", "never", "500ms"] {
+        let expected = "intervals.expiry: is a time from 1s to 10m";
+        check("expiry: 1s", &format!("expiry: {wrong}"), expected);
+    }
 }
 
 #[test]

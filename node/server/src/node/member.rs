@@ -32,7 +32,7 @@ use super::disk::{self, Disk};
 use super::membership::{Begun, Host, Membership, Part, Progress, Registration};
 use super::threads::{Incoming, Outgoing, Storing, carry_pieces, fail_stop};
 use super::{Error, Node, Running};
-use crate::config::{Config, Repair};
+use crate::config::{Config, Intervals, Repair};
 use crate::metrics::{Metrics, NodeMetrics};
 use crate::peer::{self, KnownNode, Message, Peers, Security};
 use crate::turns::Apart;
@@ -66,6 +66,7 @@ pub struct Candidate {
     service: ServiceInfo,
     /// How old what an eventually consistent read finds may be.
     staleness: Duration,
+    intervals: Intervals,
     /// The shortest period of an incremental export.
     pub(crate) shortest_export: Duration,
     audit: Arc<crate::config::Audit>,
@@ -184,6 +185,7 @@ impl Candidate {
             },
             service,
             staleness: Duration::from_millis(config.max_staleness_millis.into()),
+            intervals: config.intervals,
             shortest_export: super::SETTINGS.shortest_export,
             metrics,
         })
@@ -243,7 +245,7 @@ impl Candidate {
         let settings = Settings {
             staleness: self.staleness,
             shortest_export: self.shortest_export,
-            ..node.settings
+            ..self.intervals.applied_to(node.settings)
         };
         let node = Arc::new(Node {
             others: Some(Arc::clone(&self.others)),

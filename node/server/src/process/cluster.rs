@@ -24,7 +24,7 @@ use super::member::{self, Clients, Site};
 use crate::admin;
 use crate::cli::{Dev, Storage, loopback};
 use crate::config::{
-    Advertise, Cluster, Config, GlobalIndexes, Listen, Memory, Node, Repair, Streams,
+    Advertise, Cluster, Config, GlobalIndexes, Intervals, Listen, Memory, Node, Repair, Streams,
     max_staleness_millis,
 };
 use crate::greeting::greeting;
@@ -81,6 +81,7 @@ pub(super) fn run(
             repair: Repair::default(),
             global_indexes: GlobalIndexes::default(),
             streams: Streams::default(),
+            intervals: Intervals::default(),
         };
         Ok(Site {
             regions: region_port(options, at)?,

@@ -1,0 +1,57 @@
+//! `intervals`: how often background work is done.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Deserializer};
+use stator_coordinator::regions::RegionSettings;
+use stator_coordinator::{self as coordinator, Settings};
+
+use super::repair::certain_time;
+
+/// With more, a disk could fill up between two rounds of upkeep.
+const LONGEST: Duration = Duration::from_mins(10);
+
+/// `intervals`. Leaders go by their own, so all nodes should have the same.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+pub struct Intervals {
+    /// How often expired items are deleted: `5s`, if absent.
+    #[serde(deserialize_with = "interval")]
+    #[cfg_attr(test, schemars(with = "String"))]
+    pub expiry: Duration,
+    /// How often change logs are trimmed, and existing items are prepared for a new time to live: `10s`, if absent.
+    #[serde(deserialize_with = "interval")]
+    #[cfg_attr(test, schemars(with = "String"))]
+    pub upkeep: Duration,
+    /// How often partitions are checked for a split. One is split for its load after three hot intervals in a row. `5s`, if absent.
+    #[serde(deserialize_with = "interval")]
+    #[cfg_attr(test, schemars(with = "String"))]
+    pub load: Duration,
+    /// How often the regions of a global table exchange their state while it does not change: `5s`, if absent.
+    #[serde(deserialize_with = "interval")]
+    #[cfg_attr(test, schemars(with = "String"))]
+    pub regions: Duration,
+}
+
+impl Default for Intervals {
+    fn default() -> Self {
+        let coordinator::Intervals { expiry, upkeep, load } = coordinator::Intervals::SERVER;
+        Self { expiry, upkeep, load, regions: RegionSettings::SERVER.exchange_every }
+    }
+}
+
+impl Intervals {
+    /// These settings, with these intervals in place of theirs.
+    pub(crate) const fn applied_to(self, mut settings: Settings) -> Settings {
+        let Self { expiry, upkeep, load, regions } = self;
+        settings.intervals = coordinator::Intervals { expiry, upkeep, load };
+        settings.regions.exchange_every = regions;
+        settings
+    }
+}
+
+fn interval<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
+    let time = certain_time(deserializer).ok().filter(|time| *time <= LONGEST);
+    time.ok_or_else(|| serde::de::Error::custom("is a time from 1s to 10m, such as 30s"))
+}
