@@ -15,7 +15,7 @@ use tempfile::TempDir;
 use tokio::runtime::Runtime;
 use tokio::time::timeout;
 
-use crate::support::{PATIENCE, eventually};
+use crate::support::{PATIENCE, eventually, reserved_address};
 
 /// The place of a node, and the node while it runs.
 struct Place {
@@ -41,14 +41,9 @@ fn runtime(threads: usize) -> Runtime {
     runtime.worker_threads(threads).enable_all().build().expect("threads")
 }
 
-fn free_port() -> TcpListener {
-    TcpListener::bind("127.0.0.1:0").expect("a free port")
-}
-
 impl Place {
-    fn at(listener: &TcpListener) -> Self {
-        let (data, peer) = (tempfile::tempdir(), listener.local_addr());
-        let (data, peer) = (data.expect("a directory"), peer.expect("bound"));
+    fn new() -> Self {
+        let (data, peer) = (tempfile::tempdir().expect("a directory"), reserved_address());
         Self { data, peer, seed: None, running: None, metrics: None }
     }
 }
@@ -60,10 +55,7 @@ impl Cluster {
 
     /// A cluster whose configurations say this beyond what they must.
     pub(crate) fn configured(more: &'static str) -> Self {
-        // All at once, so that no two are the same.
-        let free = [(); 3].map(|()| free_port());
-        let places = free.iter().map(Place::at).collect();
-        drop(free);
+        let places = (0..3).map(|_| Place::new()).collect();
         let mut cluster = Self { places, more, workers: runtime(8), peers: runtime(2) };
         cluster.start_again(&[0, 1, 2]);
         cluster
@@ -71,7 +63,7 @@ impl Cluster {
 
     /// One more node, which does not form the cluster and which no other has as a seed.
     pub(crate) fn add(&mut self) -> usize {
-        self.places.push(Place::at(&free_port()));
+        self.places.push(Place::new());
         self.places.len() - 1
     }
 
@@ -329,7 +321,7 @@ fn a_node_that_comes_back_elsewhere_is_found() {
     for at in 0..3 {
         cluster.stop(at);
         // The others go on, and were never configured with this address.
-        cluster.place_mut(at).peer = free_port().local_addr().expect("bound");
+        cluster.place_mut(at).peer = reserved_address();
         cluster.start_again(&[at]);
     }
     cluster.put(0, "tab", "k", "v").expect("is written");

@@ -366,3 +366,14 @@ pub(crate) fn post(headers: &str, body: impl AsRef<[u8]>) -> Vec<u8> {
 pub(crate) fn list_tables(headers: &str, body: impl AsRef<[u8]>) -> Vec<u8> {
     post(&format!("{AUTHORIZATION}{TARGET}{TYPE}{headers}"), body)
 }
+
+/// An address that a test can listen on, leave and listen on again. Until the process ends, the system gives its port to no other.
+pub(crate) fn reserved_address() -> SocketAddr {
+    // A socket that does not listen shares its port with one that does.
+    let socket = tokio::net::TcpSocket::new_v4().expect("a socket");
+    socket.set_reuseaddr(true).expect("it can be shared");
+    socket.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
+    let address = socket.local_addr().expect("it is bound");
+    std::mem::forget(socket);
+    address
+}

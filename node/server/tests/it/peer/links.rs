@@ -7,6 +7,7 @@ use stator_model::{NodeId, StartNumber};
 use stator_server::peer::{Error, KnownNode, Lane, NotSent, PeerEvent, Security};
 
 use super::rig::{Authority, Node, Plan, eventually, narrow};
+use crate::support::reserved_address;
 
 /// Two nodes that dial each other.
 fn pair() -> (Node, Node) {
@@ -104,10 +105,7 @@ fn a_newer_life_ends_the_streams_of_the_one_before() {
 
 #[test]
 fn seeds_are_dialled_until_they_answer() {
-    let down = std::net::TcpListener::bind("127.0.0.1:0")
-        .expect("it works")
-        .local_addr()
-        .expect("it works");
+    let down = reserved_address();
     let seeds = vec![format!("localhost:{}", down.port())];
     let mut one = Plan { seeds, ..Plan::new(1) }.start();
     one.expect_trouble("could not be read or written");
@@ -131,10 +129,7 @@ fn a_name_that_cannot_be_looked_up_is_reported() {
 #[test]
 fn a_node_that_is_its_own_seed_leaves_itself_alone() {
     let mut two = Plan::new(2).start();
-    let address = std::net::TcpListener::bind("127.0.0.1:0")
-        .expect("it works")
-        .local_addr()
-        .expect("it works");
+    let address = reserved_address();
     let port = address.port();
     let seeds = vec![format!("localhost:{port}"), two.address().to_string()];
     let mut one = Plan { seeds, address, ..Plan::new(1) }.start();

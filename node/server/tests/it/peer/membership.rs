@@ -1,7 +1,7 @@
 //! Nodes that become one cluster, over real sockets.
 
 use std::collections::BTreeSet;
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use stator_admin::api::{self, Id};
@@ -14,6 +14,7 @@ use tokio::runtime::Runtime;
 use tokio::time::timeout;
 
 use super::rig::{CLUSTER, PATIENCE, Plan};
+use crate::support::reserved_address;
 
 /// What a node writes down, and which nodes it was asked to register.
 #[derive(Clone, Default)]
@@ -75,8 +76,7 @@ impl Process {
 
 /// Free addresses: those of nodes that know each other before they start.
 fn addresses<const N: usize>() -> [SocketAddr; N] {
-    let listeners = [(); N].map(|()| TcpListener::bind("127.0.0.1:0").expect("set-up works"));
-    listeners.map(|listener| listener.local_addr().expect("set-up works"))
+    [(); N].map(|()| reserved_address())
 }
 
 /// Starts node `id`, 1 for the first address, in a cluster that is formed by the first `initial` nodes.

@@ -19,6 +19,8 @@ use stator_server::peer::{
 use tokio::runtime::Runtime;
 use tokio::time::timeout;
 
+use crate::support::reserved_address;
+
 pub(super) const CLUSTER: [u8; 16] = *b"cluster of tests";
 /// What takes longer never comes; the machine may be busy.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
@@ -43,7 +45,7 @@ impl Plan {
             name: format!("node-{id}"),
             cluster: CLUSTER,
             start: 1,
-            address: SocketAddr::from(([127, 0, 0, 1], 0)),
+            address: reserved_address(),
             security: Security::PlaintextOnLoopback,
             seeds: Vec::new(),
             limits: quick(),
