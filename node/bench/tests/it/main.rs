@@ -11,6 +11,7 @@ use stator_bench::http::Response;
 use stator_bench::load::{Fleet, Until, Work};
 use stator_bench::process::Server;
 
+const CONNECTIONS: usize = 4;
 const REPLY: &str = "HTTP/1.1 200 OK\r\nx-amz-crc32: 7\r\ncontent-length: 2\r\n\r\n{}";
 
 /// Asks for items, and finds the reply to one of them wrong.
@@ -43,7 +44,7 @@ fn with_echo(test: impl FnOnce(&mut Fleet)) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_stator-bench"));
     command.args(["bare", "echo", "--reply"]).arg(&reply);
     let server = Server::start(command, &dir.path().join("log")).expect("it serves");
-    test(&mut Fleet::open(server.address(), 4, 10).expect("it listens"));
+    test(&mut Fleet::open(server.address(), CONNECTIONS, 10).expect("it listens"));
     server.kill().expect("it is ours");
 }
 
@@ -69,8 +70,9 @@ fn a_scheduled_load_asks_at_its_rate_and_counts_from_when_a_request_was_due() {
         // Far more than any server answers: waiting for one's turn is part of the latency.
         let outcome = fleet.scheduled(1e9, Duration::from_micros(20), &asked(None)).unwrap();
         assert_eq!(outcome.requests, 20_000);
-        let longest = Duration::from_nanos(outcome.latency.max());
-        assert!(longest * 10 >= outcome.elapsed * 8, "{longest:?} of {:?}", outcome.elapsed);
+        // Without that wait, the latencies of a connection could add up to no more than the whole time.
+        let sum = outcome.latency.mean() * 20_000.0;
+        assert!(sum > 2.0 * CONNECTIONS as f64 * outcome.elapsed.as_nanos() as f64, "{outcome:?}");
     });
 }
 
