@@ -12,7 +12,7 @@ use kube::runtime::wait::{Condition, await_condition, conditions};
 use kube::{Api, Client, Config, Resource, ResourceExt};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use tokio::time::interval;
+use tokio::time::{MissedTickBehavior, interval};
 
 use crate::step::{step, within_limit};
 
@@ -142,8 +142,8 @@ impl Namespace {
         K: Clone + Debug + Send + DeserializeOwned + Resource + 'static,
     {
         // On the heap: an unoptimised test has room on its stack for each wait that it contains.
-        match Box::pin(within_limit(what, await_condition(api, name, condition))).await {
-            Ok(found) => found.expect("objects can be watched"),
+        match Box::pin(within_limit(what, watch_until(api, name, condition))).await {
+            Ok(found) => found,
             Err(late) => panic!("{late}\n{}", self.describe().await),
         }
     }
@@ -205,10 +205,26 @@ impl Namespace {
     pub(crate) async fn delete(&self) {
         if let Some(uid) = self.begin_to_delete().await {
             let namespaces: Api<Object> = Api::all(self.client.clone());
-            let gone = await_condition(namespaces, &self.name, conditions::is_deleted(&uid));
-            step(&format!("namespace {} is gone", self.name), gone)
-                .await
-                .expect("namespaces can be watched");
+            let gone = watch_until(namespaces, &self.name, conditions::is_deleted(&uid));
+            step(&format!("namespace {} is gone", self.name), gone).await;
+        }
+    }
+}
+
+/// Watches an object until it meets the condition. A watch that fails begins again, as those of controllers do: the API server
+/// refuses them while it fills its cache of a kind.
+async fn watch_until<K>(api: Api<K>, name: &str, condition: impl Condition<K>) -> Option<K>
+where
+    K: Clone + Debug + Send + DeserializeOwned + Resource + 'static,
+{
+    let mut tries = interval(TRY_EVERY);
+    tries.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        tries.tick().await;
+        let is_met = |object: Option<&K>| condition.matches_object(object);
+        match await_condition(api.clone(), name, is_met).await {
+            Ok(found) => return found,
+            Err(error) => println!("           the watch of {name} begins again: {error}"),
         }
     }
 }
