@@ -6,12 +6,11 @@
 
 mod console;
 
+use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
-use std::{io, process};
 
 use aws_sdk_dynamodb::Client;
 use rustls::pki_types::ServerName;
@@ -24,6 +23,7 @@ use crate::certificates::{self, Authority};
 use crate::client::{ACCESS_KEY, config_without_endpoint};
 use crate::network::Network;
 use crate::site::{Node, Site, Starting};
+use crate::slot::Slot;
 use crate::turns::{client_in_turn, retrying_client_in_turn};
 use crate::wait::eventually;
 
@@ -42,9 +42,6 @@ const KEEP_STREAMS: &str = "streams: {keepWhenFull: true}\n";
 
 /// How long a member that serves may take until it says that it is ready: it may have to catch up.
 const READY_LIMIT: Duration = Duration::from_secs(60);
-
-/// The clusters of this process so far: each has loopback addresses of its own.
-static CLUSTERS: AtomicU8 = AtomicU8::new(0);
 
 /// Several nodes that know each other.
 #[derive(Debug)]
@@ -479,17 +476,16 @@ fn configuration(at: usize, addresses: &[Ipv4Addr], data: &Path, home: Option<&H
     )
 }
 
-/// Loopback addresses that nothing listens on: 127.X.Y.1 and so on, where X follows from this process and Y
-/// counts its clusters. Ports can then be fixed, and a node that comes back finds its own free.
+/// Loopback addresses that no other test has: 127.X.Y.1 and so on. Ports can then be fixed, and a node that comes back finds its
+/// own free.
 ///
 /// # Panics
 /// If there are none.
 pub fn free_addresses(count: u8) -> Vec<Ipv4Addr> {
-    let own = u8::try_from(1 + process::id() % 254).expect("a remainder of 254");
+    // The nodes of a test that was killed may still run.
     for _ in 0..=u8::MAX {
-        let cluster = CLUSTERS.fetch_add(1, Ordering::Relaxed);
-        let addresses: Vec<Ipv4Addr> =
-            (1..=count).map(|member| Ipv4Addr::new(127, own, cluster, member)).collect();
+        let slot = Slot::claim();
+        let addresses: Vec<Ipv4Addr> = (1..=count).map(|member| slot.loopback(member)).collect();
         if addresses.iter().all(|address| is_free(*address)) {
             return addresses;
         }

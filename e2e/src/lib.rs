@@ -26,6 +26,7 @@ pub mod random;
 pub mod regions;
 pub mod run;
 pub mod site;
+mod slot;
 pub mod stores;
 pub mod tap;
 pub mod turns;

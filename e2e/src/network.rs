@@ -6,14 +6,12 @@
 
 use std::io::Write;
 use std::net::Ipv4Addr;
-use std::process::{self, Command, Stdio};
-use std::sync::atomic::{AtomicU8, Ordering};
+use std::process::{Command, Stdio};
+
+use crate::slot::Slot;
 
 /// Hosts of one network, at most: the addresses of one network, without the first, the last and the bridge's.
 const HOSTS: u8 = 13;
-
-/// The networks of this process so far.
-static NETWORKS: AtomicU8 = AtomicU8::new(0);
 
 /// A link-layer address that no host has.
 const NO_HOST: &str = "02:00:00:00:00:01";
@@ -34,12 +32,9 @@ impl Network {
     /// If there is no room for them, or the system refuses.
     pub fn new(hosts: u8) -> Self {
         assert!(hosts <= HOSTS, "a network has {HOSTS} hosts at most");
-        let own = NETWORKS.fetch_add(1, Ordering::Relaxed) % 16;
-        let [.., middle, low] = process::id().to_be_bytes();
-        // Of the addresses that are set apart for testing networks (RFC 2544), 198.18.0.0/15.
-        let address = |host| Ipv4Addr::new(198, 18 + middle % 2, low, own * 16 + host);
-        let addresses = (1..=hosts).chain([HOSTS + 1]).map(address).collect();
-        let network = Self { name: format!("st{}c{own}", process::id()), addresses };
+        let slot = Slot::claim();
+        let addresses = (1..=hosts).chain([HOSTS + 1]).map(|host| slot.bridged(host)).collect();
+        let network = Self { name: format!("stator{}", slot.number()), addresses };
         network.build();
         network
     }
