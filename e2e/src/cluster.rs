@@ -22,6 +22,7 @@ pub use self::console::admin;
 use crate::certificates::{self, Authority};
 use crate::client::{ACCESS_KEY, config_without_endpoint};
 use crate::network::Network;
+use crate::run::short_intervals;
 use crate::site::{Node, Site, Starting};
 use crate::slot::Slot;
 use crate::turns::{client_in_turn, retrying_client_in_turn};
@@ -142,7 +143,8 @@ impl Cluster {
         let member = |(at, address): (usize, &Ipv4Addr)| {
             let site = Site::of_member(|data| {
                 let tls = home.authority.as_ref().map(|_| tls(data)).unwrap_or_default();
-                configuration(at, &addresses, data, Some(home)) + NO_DELAY + KEEP_STREAMS + &tls
+                let more = tls + &short_intervals("expiry: 1s, upkeep: 1s, regions: 1s");
+                configuration(at, &addresses, data, Some(home)) + NO_DELAY + KEEP_STREAMS + &more
             });
             if let Some(authority) = &home.authority {
                 authority.issue(&home.id, &name(at), *address, site.path());

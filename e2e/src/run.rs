@@ -21,6 +21,14 @@ pub fn kills(base: u64) -> u64 {
     number("STATOR_KILLS").unwrap_or(base)
 }
 
+/// The line of a node's configuration that sets these `intervals`, such as `expiry: 1s`. Runs with more cases keep the real ones.
+///
+/// # Panics
+/// If `STATOR_CASES` is not a number.
+pub fn short_intervals(intervals: &str) -> String {
+    if cases(1) > 1 { String::new() } else { format!("intervals: {{{intervals}}}\n") }
+}
+
 /// Whether this process is root's, as it takes to do `what`. If not, says why the test that asks is skipped.
 ///
 /// # Panics

@@ -8,7 +8,7 @@ use serde_json::Value;
 use stator_e2e::client::make_table;
 use stator_e2e::cluster::{Cluster, admin};
 use stator_e2e::partitions::{of_table, usage};
-use stator_e2e::run::{cases, evidence};
+use stator_e2e::run::{cases, evidence, short_intervals};
 use stator_e2e::site::Site;
 use stator_e2e::wait::{eventually, until_ok};
 use stator_e2e::writers::{PK, SK, Writers, number, put};
@@ -83,7 +83,7 @@ async fn tables_get_as_many_and_as_small_partitions_as_their_manifests_say() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_hot_range_is_split_a_hot_item_is_isolated_and_an_ascending_key_is_left_alone() {
-    let mut cluster = Cluster::start(3).await;
+    let mut cluster = Cluster::start_configured(3, &short_intervals("load: 2s")).await;
     let write = async |table: &'static str, key: fn(u64) -> (u64, u64)| {
         let client = cluster.retrying_client();
         make_table(&client, table, PK, Some(SK)).await;

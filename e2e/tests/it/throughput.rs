@@ -13,7 +13,7 @@ use aws_sdk_dynamodb::types::{
 use serde_json::{Value, json};
 use stator_e2e::client::{client, make_table, until_active};
 use stator_e2e::cluster::Cluster;
-use stator_e2e::run::{cases, evidence};
+use stator_e2e::run::{cases, evidence, short_intervals};
 use stator_e2e::site::Site;
 use stator_e2e::wait::eventually;
 use stator_e2e::writers::{PK, SK, Writers, number, put};
@@ -254,7 +254,7 @@ async fn one_of_four_partitions_gets_all_units_of_its_table_and_no_more_whicheve
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn in_the_strict_mode_a_partition_serves_a_thousand_write_units_until_it_is_split() {
     const COST: u32 = 20;
-    let mut cluster = Cluster::start(3).await;
+    let mut cluster = Cluster::start_configured(3, &short_intervals("load: 2s")).await;
     cluster.admin(0, "throughput strict").await;
     let client = cluster.client_in_turn(LIMIT);
     make(&client, "provisioned", |it| it.provisioned_throughput(units(2_500))).await;

@@ -8,7 +8,7 @@ use aws_sdk_dynamodb::types::{AttributeValue, TimeToLiveSpecification, TimeToLiv
 use aws_sdk_dynamodbstreams::types::{OperationType, Record};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::consumer::Consumer;
-use stator_e2e::run::{cases, evidence};
+use stator_e2e::run::{cases, evidence, short_intervals};
 use stator_e2e::wait::eventually;
 
 use crate::streams::make_streamed_table;
@@ -72,7 +72,8 @@ fn removed(records: &[Record]) -> (BTreeSet<String>, usize) {
 // Rule: table.expiry, table.expiry-moved, table.expiry-told
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_has_expired_goes_and_what_was_refreshed_stays_whatever_dies() {
-    let mut cluster = Cluster::start(3).await;
+    let mut cluster =
+        Cluster::start_configured(3, &short_intervals("expiry: 1s, upkeep: 1s")).await;
     let client = cluster.retrying_client();
     let view = aws_sdk_dynamodb::types::StreamViewType::KeysOnly;
     let arn = make_streamed_table(&client, TABLE, view).await;

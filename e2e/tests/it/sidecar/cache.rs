@@ -6,6 +6,7 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 use stator_e2e::client::{make_table, until_active, until_gone};
 use stator_e2e::run::cases;
+use stator_e2e::run::short_intervals;
 use stator_e2e::wait::eventually;
 use stator_e2e::writers::PK;
 use tokio::task::JoinSet;
@@ -27,7 +28,7 @@ fn query(index: Option<&str>, attribute: &str, value: u64) -> (&'static str, Val
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_kind_of_change_ends_the_answers_that_it_concerns() {
-    let mut cluster = cluster(3, "").await;
+    let mut cluster = cluster(3, &short_intervals("expiry: 1s, upkeep: 1s")).await;
     let (reader, writer) =
         (Sidecar::start(&cluster, "").await, Sidecar::start(&cluster, "--cache-mib 0").await);
     let index = json!({
