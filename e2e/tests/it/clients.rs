@@ -86,6 +86,8 @@ pub(crate) async fn output_with(
         .env("AWS_CONFIG_FILE", "/dev/null")
         .env("AWS_SHARED_CREDENTIALS_FILE", "/dev/null")
         .env("PYTHONDONTWRITEBYTECODE", "1")
+        // A scenario ends before the optimising compiler of Java pays.
+        .env("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1")
         .env_remove("AWS_PROFILE")
         .env("AWS_EC2_METADATA_DISABLED", "true")
         .env_remove("AWS_ACCESS_KEY_ID")
