@@ -18,6 +18,9 @@ const HERE: &str = env!("CARGO_MANIFEST_DIR");
 #[tokio::test]
 async fn a_real_prometheus_reads_the_metrics_of_operators_and_nodes() {
     if !env::var("STATOR_CASES").is_ok_and(|cases| cases != "1") {
+        println!(
+            "skipped: Prometheus takes minutes to build; `.ci/accept properties` runs this test"
+        );
         return;
     }
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("prometheus");

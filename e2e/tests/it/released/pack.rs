@@ -33,7 +33,9 @@ fn pack(data: &Path, archive: &Path) {
 /// the other tests read, and does nothing among them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_release_is_packed() {
-    let Ok(name) = std::env::var("STATOR_RELEASE") else { return };
+    let Ok(name) = std::env::var("STATOR_RELEASE") else {
+        return println!("skipped: it makes a fixture, when `e2e/released/pack` runs it");
+    };
     let folder = folder().join(name);
     std::fs::create_dir_all(&folder).expect("a folder can be made");
 
