@@ -6,6 +6,8 @@ use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::config::retry::RetryConfig;
 use aws_sdk_dynamodb::config::timeout::TimeoutConfig;
 use aws_sdk_dynamodb::config::{BehaviorVersion, Builder, Config, Credentials, Region};
+use aws_sdk_dynamodb::error::ProvideErrorMetadata;
+use aws_sdk_dynamodb::operation::create_table::builders::CreateTableFluentBuilder;
 use aws_sdk_dynamodb::types::{
     AttributeDefinition, BillingMode, GlobalSecondaryIndex, KeySchemaElement, KeyType,
     LocalSecondaryIndex, ProjectionType, ScalarAttributeType, StreamSpecification, StreamViewType,
@@ -15,7 +17,7 @@ use aws_sdk_dynamodb::types::{
 use crate::oracle::{GlobalIndex, Projection, Schema};
 use crate::site::Node;
 use crate::tap::Tap;
-use crate::wait::eventually;
+use crate::wait::{eventually, until_ok};
 
 /// No request of a test may take longer: a hang is a failure, not a wait.
 const REQUEST_LIMIT: Duration = Duration::from_secs(30);
@@ -30,6 +32,11 @@ const TABLE_LIMIT: Duration = Duration::from_secs(30);
 /// make one write of the test two of the server.
 pub fn client(node: &Node) -> Client {
     Client::from_conf(config(node).build())
+}
+
+/// The same client for set-up and verification: it retries as the SDK does by default. On a busy machine a leader can change at any time.
+pub fn retrying(client: &Client) -> Client {
+    Client::from_conf(client.config().to_builder().retry_config(RetryConfig::standard()).build())
 }
 
 /// A client of `node` whose requests pass this tap.
@@ -133,6 +140,15 @@ pub async fn create_table(
     aws_sdk_dynamodb::operation::create_table::CreateTableOutput,
     aws_sdk_dynamodb::error::SdkError<aws_sdk_dynamodb::operation::create_table::CreateTableError>,
 > {
+    table_request(client, name, partition_key, sort_key).send().await
+}
+
+fn table_request(
+    client: &Client,
+    name: &str,
+    partition_key: KeyAttribute,
+    sort_key: Option<KeyAttribute>,
+) -> CreateTableFluentBuilder {
     let mut request = client
         .create_table()
         .table_name(name)
@@ -144,7 +160,33 @@ pub async fn create_table(
             .attribute_definitions(sort_key.definition())
             .key_schema(sort_key.element(KeyType::Range));
     }
-    request.send().await
+    request
+}
+
+/// Creates the table of this request as a part of the set-up, and waits until it is ACTIVE.
+///
+/// # Panics
+/// If that fails, or the table exists already.
+pub async fn set_up_table(client: &Client, request: CreateTableFluentBuilder) {
+    let name = request.get_table_name().clone().expect("a table has a name");
+    // The SDK's own retry would take the table that its first attempt has made for an error.
+    let mut is_in_doubt = false;
+    until_ok(TABLE_LIMIT, async || {
+        let once = Builder::new().retry_config(RetryConfig::disabled());
+        let Err(error) = request.clone().customize().config_override(once).send().await else {
+            return Ok(());
+        };
+        if is_in_doubt && error.code() == Some("ResourceInUseException") {
+            return Ok(());
+        }
+        let is_transient = error.code() == Some("ThrottlingException")
+            || error.raw_response().is_none_or(|it| it.status().is_server_error());
+        assert!(is_transient, "CreateTable {name}: {error:?}");
+        is_in_doubt = true;
+        Err(format!("CreateTable {name}: {error:?}"))
+    })
+    .await;
+    until_active(client, &name).await;
 }
 
 /// Waits until a table is ACTIVE, as clients must before they use it.
@@ -177,7 +219,7 @@ pub async fn until_gone(client: &Client, name: &str) {
 /// # Panics
 /// If the node answers with another error.
 pub async fn status(client: &Client, name: &str) -> Option<TableStatus> {
-    match client.describe_table().table_name(name).send().await {
+    match retrying(client).describe_table().table_name(name).send().await {
         Ok(output) => output.table.and_then(|table| table.table_status),
         Err(error) => {
             let error = error.into_service_error();
@@ -197,8 +239,7 @@ pub async fn make_table(
     partition_key: KeyAttribute,
     sort_key: Option<KeyAttribute>,
 ) {
-    create_table(client, name, partition_key, sort_key).await.expect("the table can be created");
-    until_active(client, name).await;
+    set_up_table(client, table_request(client, name, partition_key, sort_key)).await;
 }
 
 /// Creates an on-demand table with these keys and indexes, and its stream, and waits until it is ACTIVE.
@@ -232,8 +273,7 @@ pub async fn make_indexed_table(client: &Client, name: &str, schema: &Schema) {
         let stream = stream.stream_view_type(StreamViewType::NewAndOldImages).build();
         request = request.stream_specification(stream.expect("complete"));
     }
-    request.send().await.expect("the table can be created");
-    until_active(client, name).await;
+    set_up_table(client, request).await;
 }
 
 fn global_index(index: &GlobalIndex) -> GlobalSecondaryIndex {

@@ -20,7 +20,7 @@ use tokio_rustls::TlsConnector;
 
 pub use self::console::admin;
 use crate::certificates::{self, Authority};
-use crate::client::{ACCESS_KEY, config_without_endpoint};
+use crate::client::{ACCESS_KEY, config_without_endpoint, retrying};
 use crate::network::Network;
 use crate::run::short_intervals;
 use crate::site::{Node, Site, Starting};
@@ -223,8 +223,13 @@ impl Cluster {
         self.running(at).process()
     }
 
-    /// A client of each member, that sends every request exactly once.
+    /// A client of each member for set-up and verification: it retries as the SDK does by default.
     pub fn clients(&self) -> Vec<Client> {
+        self.clients_without_retries().iter().map(retrying).collect()
+    }
+
+    /// A client of each member for the requests under test: it sends each exactly once.
+    pub fn clients_without_retries(&self) -> Vec<Client> {
         let client = |address: SocketAddr| {
             let config = config_without_endpoint().endpoint_url(format!("http://{address}"));
             Client::from_conf(config.build())

@@ -15,7 +15,7 @@ const REVOKED_LIMIT: Duration = Duration::from_secs(5);
 /// A client of each member, with this and nothing else changed.
 fn clients(cluster: &Cluster, change: impl Fn(Builder) -> Builder) -> Vec<Client> {
     let changed = |client: Client| Client::from_conf(change(client.config().to_builder()).build());
-    cluster.clients().into_iter().map(changed).collect()
+    cluster.clients_without_retries().into_iter().map(changed).collect()
 }
 
 /// The name and the text of the error that the client gets; `None` if the request succeeds.

@@ -19,7 +19,7 @@ use aws_sdk_dynamodb::types::{
     KeyType, LocalSecondaryIndex, PointInTimeRecoveryDescription, PointInTimeRecoverySpecification,
     Projection, ProjectionType, ProvisionedThroughput, TableStatus,
 };
-use stator_e2e::client::{KeyAttribute, client, make_table, status, until_active};
+use stator_e2e::client::{KeyAttribute, client, make_table, set_up_table, status, until_active};
 use stator_e2e::site::Site;
 use stator_e2e::wait::eventually;
 use stator_e2e::writers::{PK, SK, number};
@@ -165,8 +165,7 @@ pub(crate) async fn make_indexed(client: &Client, name: &str) {
         .set_key_schema(Some(vec![PK.element(KeyType::Hash), SK.element(KeyType::Range)]))
         .local_secondary_indexes(local_index("local"))
         .global_secondary_indexes(global_index("global", None));
-    create.send().await.expect("the table can be created");
-    until_active(client, name).await;
+    set_up_table(client, create).await;
 }
 
 // Rule: restore.instant, restore.indexes, restore.billing, restore.under-way

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::types::{AttributeValue, StreamSpecification, StreamViewType};
-use stator_e2e::client::{KeyAttribute, make_table};
+use stator_e2e::client::{KeyAttribute, make_table, retrying};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::disk::Disk;
 use stator_e2e::random::{Random, seed};
@@ -146,7 +146,7 @@ async fn reads_and_deletes_go_on_when_the_disks_of_all_replicas_are_full() {
     println!("STATOR_SEED={seed}");
     let mut random = Random::new(seed);
     let mut cluster = Cluster::start(NODES).await;
-    let clients = cluster.clients();
+    let clients = cluster.clients_without_retries();
     for table in TABLES {
         let client = clients.first().expect("a node");
         make_table(client, table, KeyAttribute::new("id", 'S'), None).await;
@@ -202,14 +202,15 @@ async fn a_small_table_is_written_for_ever_though_its_stream_is_larger_than_the_
     }
     let mut random = Random::new(seed());
     let mut cluster = Cluster::start(NODES).await;
-    let clients = cluster.clients();
+    let clients = cluster.clients_without_retries();
     let client = clients.first().expect("a node");
     make_table(client, "Streamed", KeyAttribute::new("id", 'S'), None).await;
     let stream = StreamSpecification::builder()
         .stream_enabled(true)
         .stream_view_type(StreamViewType::NewAndOldImages);
     let stream = stream.build().expect("it is whole");
-    let update = client.update_table().table_name("Streamed").stream_specification(stream);
+    let update =
+        retrying(client).update_table().table_name("Streamed").stream_specification(stream);
     update.send().await.expect("a table gets a stream");
     let disks = move_to_small_disks(&mut cluster).await;
     let mut writers = JoinSet::new();

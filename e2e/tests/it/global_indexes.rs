@@ -13,7 +13,7 @@ use aws_sdk_dynamodb::types::{
     DeleteGlobalSecondaryIndexAction, GlobalSecondaryIndex, GlobalSecondaryIndexUpdate,
     IndexStatus, KeyType, Projection, ProjectionType, PutRequest, TableDescription, WriteRequest,
 };
-use stator_e2e::client::{KeyAttribute, until_active};
+use stator_e2e::client::{KeyAttribute, set_up_table, until_active};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::run::{cases, evidence};
 use stator_e2e::wait::eventually;
@@ -62,8 +62,7 @@ async fn make_orders(client: &Client) {
             &[(OPEN, KeyType::Hash)],
             ProjectionType::KeysOnly,
         ));
-    request.send().await.expect("the table can be created");
-    until_active(client, TABLE).await;
+    set_up_table(client, request).await;
 }
 
 fn s(text: String) -> AttributeValue {
@@ -317,7 +316,7 @@ async fn a_write_that_an_index_holds_up_is_told_which() {
     // Each change waits for a moment, and here few may.
     let mut cluster = Cluster::start_configured(3, "globalIndexes: {maxLagMib: 1}\n").await;
     make_orders(&cluster.retrying_client()).await;
-    let clients = cluster.clients();
+    let clients = cluster.clients_without_retries();
     let client = clients.first().expect("there are three");
     let turn = AtomicU64::new(0);
     let put = async || {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::types::AttributeValue;
-use stator_e2e::client::{KeyAttribute, make_table};
+use stator_e2e::client::{KeyAttribute, make_table, retrying};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::run;
 use tokio::time::Instant;
@@ -65,9 +65,9 @@ async fn small_requests_go_on(
 ) {
     let target =
         Target { client: cluster.address(at), inner: cluster.inner_addresses(at), leaderless };
-    let client = cluster.clients().swap_remove(at);
+    let client = cluster.clients_without_retries().swap_remove(at);
     let length = WHILE * u32::try_from(run::cases(1)).expect("not so many");
-    small_requests(&client, WARM_UP).await;
+    small_requests(&retrying(&client), WARM_UP).await;
     let quiet = p99(&small_requests(&client, length).await);
     let mut worst = Duration::ZERO;
     for troubles in pairs.iter().filter(|[one, other]| one == other || length > WHILE) {

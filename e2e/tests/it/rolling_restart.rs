@@ -82,7 +82,7 @@ async fn order(new_client: impl Fn() -> Client, key: String) -> Result<(), Strin
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rolling_restart_fails_no_request_though_each_has_a_new_connection() {
     let mut cluster = Cluster::start_configured(NODES, "").await;
-    let clients = cluster.clients();
+    let clients = cluster.clients_without_retries();
     make_table(clients.first().expect("a node"), TABLE, KeyAttribute::new("id", 'S'), None).await;
     let nodes = cluster.addresses().iter().map(|it| (it.ip(), AtomicBool::new(true))).collect();
     let balancer = Arc::new(Balancer { nodes, next: AtomicUsize::new(0) });

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
 use serde_json::Value;
-use stator_e2e::client::make_table;
+use stator_e2e::client::{make_table, retrying};
 use stator_e2e::cluster::{Cluster, admin};
 use stator_e2e::partitions::{of_table, usage};
 use stator_e2e::run::{cases, evidence, short_intervals};
@@ -27,7 +27,11 @@ pub(crate) fn manifest(name: &str, partitioning: &str) -> String {
 
 /// The sort keys of the collection 0, page by page.
 async fn sort_keys(client: &Client, table: &str, forward: bool) -> Vec<u64> {
-    let query = client.query().table_name(table).consistent_read(true).scan_index_forward(forward);
+    let query = retrying(client)
+        .query()
+        .table_name(table)
+        .consistent_read(true)
+        .scan_index_forward(forward);
     let query =
         query.key_condition_expression("pk = :p").expression_attribute_values(":p", number(0));
     let items = query.limit(7).into_paginator().items().send().try_collect().await;
@@ -53,7 +57,7 @@ async fn tables_get_as_many_and_as_small_partitions_as_their_manifests_say() {
     save("minPartitions: 7");
     let mut written: Vec<u64> = (0..70).collect();
     for sk in &written {
-        put(&clients[0], "small", (0, *sk), 50).send().await.unwrap();
+        put(&retrying(&clients[0]), "small", (0, *sk), 50).send().await.unwrap();
     }
     let counts = eventually("the splits", LIMIT, async || {
         let all = admin(&address.to_string(), "partitions").await;

@@ -10,7 +10,7 @@ use aws_sdk_dynamodb::types::{
     AttributeValue, BatchStatementErrorCodeEnum as Code, BatchStatementRequest,
     BatchStatementResponse, KeyType, ParameterizedStatement, ProvisionedThroughput,
 };
-use stator_e2e::client::{make_table, until_active};
+use stator_e2e::client::{make_table, set_up_table};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::writers::{PK, SK, number};
 
@@ -89,7 +89,7 @@ async fn pages_go_over_several_partitions_and_on_from_any_node() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_node_writes_and_refuses_alike_and_statements_take_units() {
     let mut cluster = Cluster::start(3).await;
-    let clients = cluster.clients();
+    let clients = cluster.clients_without_retries();
     make_table(&clients[0], "songs", PK, Some(SK)).await;
     for (pk, client) in (0..).zip(&clients) {
         let run = |statement: &str| -> ExecuteStatementFluentBuilder {
@@ -113,8 +113,7 @@ async fn every_node_writes_and_refuses_alike_and_statements_take_units() {
     let request =
         clients[0].create_table().table_name("few").attribute_definitions(PK.definition());
     let request = request.key_schema(PK.element(KeyType::Hash));
-    request.provisioned_throughput(units.build().unwrap()).send().await.unwrap();
-    until_active(&clients[0], "few").await;
+    set_up_table(&clients[0], request.provisioned_throughput(units.build().unwrap())).await;
     // This takes the units of minutes.
     let large = AttributeValue::S("v".repeat(390 << 10));
     let insert =
@@ -134,7 +133,7 @@ async fn every_node_writes_and_refuses_alike_and_statements_take_units() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_transaction_of_statements_is_done_once_and_whole_whichever_node_gets_it() {
     let mut cluster = Cluster::start(3).await;
-    let clients = cluster.clients();
+    let clients = cluster.clients_without_retries();
     for table in ["songs", "albums"] {
         make_table(&clients[0], table, PK, Some(SK)).await;
     }

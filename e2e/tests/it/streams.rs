@@ -10,7 +10,7 @@ use aws_sdk_dynamodb::types::{AttributeValue, KeyType, StreamSpecification, Stre
 use aws_sdk_dynamodbstreams::types::{
     AttributeValue as Streamed, OperationType, Record, ShardIteratorType,
 };
-use stator_e2e::client::{KeyAttribute, client, streams_client, until_active};
+use stator_e2e::client::{KeyAttribute, client, set_up_table, streams_client, until_active};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::consumer::Consumer;
 use stator_e2e::run::{cases, evidence};
@@ -37,8 +37,7 @@ pub(crate) async fn make_streamed_table(
         .attribute_definitions(PK.definition())
         .key_schema(PK.element(KeyType::Hash))
         .stream_specification(enabled(view));
-    request.send().await.expect("the table can be created");
-    until_active(client, name).await;
+    set_up_table(client, request).await;
     latest_stream(client, name).await
 }
 

@@ -11,7 +11,7 @@ use aws_sdk_dynamodb::types::{
     ProjectionType, ProvisionedThroughput, PutRequest, WriteRequest,
 };
 use serde_json::{Value, json};
-use stator_e2e::client::{client, make_table, until_active};
+use stator_e2e::client::{client, make_table, retrying, set_up_table};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::run::{cases, evidence, short_intervals};
 use stator_e2e::site::Site;
@@ -36,8 +36,7 @@ async fn make(
         request.attribute_definitions(PK.definition()).attribute_definitions(SK.definition());
     let request =
         request.key_schema(PK.element(KeyType::Hash)).key_schema(SK.element(KeyType::Range));
-    with(request).send().await.expect("the table can be created");
-    until_active(client, name).await;
+    set_up_table(client, with(request)).await;
 }
 
 /// The body of an error; `None` if the request was carried out.
@@ -89,7 +88,7 @@ async fn a_table_in_debt_refuses_with_its_reason_and_batches_return_what_was_ref
         "message": "Throughput exceeds the maximum OnDemandThroughput configured on table or index",
         "throttlingReasons": reasons("TableWriteMaxOnDemandThroughputExceeded", "capped"),
     });
-    for client in cluster.clients() {
+    for client in cluster.clients_without_retries() {
         assert_eq!(refusal(put(&client, "few", (1, 1), 1).send().await).as_ref(), Some(&write));
         assert_eq!(refusal(put(&client, "capped", (1, 1), 1).send().await).as_ref(), Some(&capped));
         assert_eq!(refusal(get().await).as_ref(), Some(&read));
@@ -112,7 +111,7 @@ async fn a_table_in_debt_refuses_with_its_reason_and_batches_return_what_was_ref
     let reply = puts.request_items("free", writes.clone()).send().await.unwrap();
     assert_eq!(reply.unprocessed_items, Some([("few".to_owned(), writes)].into()));
 
-    client
+    retrying(&client)
         .update_table()
         .table_name("few")
         .provisioned_throughput(units(1_000))
@@ -182,7 +181,7 @@ async fn an_index_without_units_holds_up_its_table_until_it_gets_more() {
         reasons("IndexReadProvisionedThroughputExceeded", "orders/index/by-sk")
     );
 
-    client
+    retrying(&client)
         .update_table()
         .table_name("orders")
         .billing_mode(BillingMode::PayPerRequest)

@@ -15,7 +15,8 @@ const LIMIT: Duration = Duration::from_secs(120);
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_log_says_why_a_write_got_an_internal_server_error() {
     let mut cluster = Cluster::start(NODES).await;
-    let (patient, client) = (cluster.retrying_client(), cluster.clients().swap_remove(0));
+    let (patient, client) =
+        (cluster.retrying_client(), cluster.clients_without_retries().swap_remove(0));
     make_table(&patient, TABLE, KeyAttribute::new("id", 'S'), None).await;
     let put = || client.put_item().table_name(TABLE).item("id", AttributeValue::S("1".to_owned()));
     // A node that misses the others before the write comes refuses it, and there is no doubt.

@@ -19,7 +19,7 @@ const EVERY: Duration = Duration::from_millis(1);
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_write_fails_while_leaders_are_handed_over() {
     let mut cluster = Cluster::start(NODES).await;
-    let clients = cluster.clients();
+    let clients = cluster.clients_without_retries();
     let client = clients.first().expect("there are nodes");
     make_table(client, TABLE, PARTITION_KEY, None).await;
     let all = leaders(&cluster, 0).await;

@@ -19,7 +19,7 @@ async fn reads_of_a_table_without_a_leader_hold_up_no_others() {
     let mut cluster = Cluster::start(NODES_APART).await;
     make_table(&cluster.retrying_client(), WHOLE, PARTITION_KEY, None).await;
     let lost = cluster.lose_a_majority(&[WHOLE]).await;
-    let client = cluster.clients().swap_remove(lost.survivor);
+    let client = cluster.clients_without_retries().swap_remove(lost.survivor);
 
     let mut waiting = JoinSet::new();
     for _ in 0..SCANS {

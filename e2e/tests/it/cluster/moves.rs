@@ -161,7 +161,7 @@ async fn what_a_lost_node_held_is_rebuilt_beside_traffic() {
     println!("STATOR_SEED={seed}");
     let mut random = Random::new(seed);
     let mut cluster = Cluster::start(NODES).await;
-    let clients = cluster.clients();
+    let clients = cluster.clients_without_retries();
     let client = clients.get(ASKED).expect("it is a member");
     make_table(client, "small", PARTITION_KEY, None).await;
     let empty = lengths_when_quiet(client).await;

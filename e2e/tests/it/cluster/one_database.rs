@@ -11,7 +11,7 @@ use super::content::{PARTITION_KEY, item, state};
 #[tokio::test]
 async fn what_is_done_at_one_node_is_seen_at_all_at_once() {
     let mut cluster = Cluster::start(NODES).await;
-    let clients = cluster.clients();
+    let clients = cluster.clients_without_retries();
     let others = clients.iter().cycle().skip(1);
     for (at, (client, other)) in clients.iter().zip(others).enumerate() {
         let table = format!("made-at-{at}");
