@@ -1,11 +1,10 @@
 # `make` alone lists what there is. Each target is one line of work; the scripts are in .ci/.
 
 .DEFAULT_GOAL := help
+SHELL := bash
 STAGE := .ci/stage
-SCRIPTS := .ci/run .ci/stage .ci/tools .ci/advisories .ci/clients .ci/planted .ci/accept .ci/release .ci/soak .ci/fuzz \
-	.ci/dynoxide .ci/terraform .ci/stores .ci/key-services .ci/image-root .ci/optimize .ci/packages e2e/clients/scenario.sh \
-	$(addprefix e2e/cluster/,lib up volume down enter images prometheus moto install test aws next-format offline/docker offline/system offline/node-image \
-	offline/runc-bounded offline/pod-network offline/programs/build)
+# Tests must not share the machine with a build.
+.NOTPARALLEL:
 
 .PHONY: help
 help: ## List the targets
@@ -17,20 +16,27 @@ run: ## Build and start a database on http://localhost:8000 with the tables of e
 	cargo run --locked --profile quick -p stator-server --no-default-features --bin stator-node -- dev --manifests e2e/samples
 
 .PHONY: test
-test: lint clients planted ## Run every test and check that a change can break (what CI runs)
-	# End-to-end tests wait for their nodes half of the time.
-	@RUST_TEST_THREADS=$$(($$(getconf _NPROCESSORS_ONLN) * 2)) \
-	  $(STAGE) tests cargo test --locked --workspace --no-fail-fast --lib --bins --test it
+test: ## Run unit tests, the simulator, planted defects, and end-to-end tests of one node and a few of a cluster
+	@$(STAGE) python .ci/clients
+	@.ci/tests first
+
+.PHONY: check
+check: test lint deny remaining-tests ## Run `make test`, all lints, and all other tests that need no Kubernetes
+
+.PHONY: remaining-tests
+remaining-tests: clients
+	@$(STAGE) test-scripts .venv/bin/pytest --quiet -p no:cacheprovider --junit-xml target/nextest/scripts/junit.xml .ci
+	@.ci/tests rest
 
 .PHONY: planted
 planted: ## Make defects on purpose, one after the other, and have the simulator find each
-	@$(STAGE) planted .ci/planted
+	@$(STAGE) planted cargo test --locked --workspace --test planted -- --nocapture
 
 .PHONY: lint
-lint: clients ## Check format, lints and scripts; writes nothing
+lint: ## Check format, lints and types in all languages; changes no source
 	@$(STAGE) format cargo fmt --all --check
-	@$(STAGE) clippy cargo clippy --locked --workspace --all-targets -- -D warnings
-	@$(STAGE) shellcheck .venv/bin/shellcheck --external-sources $(SCRIPTS)
+	@$(STAGE) lint .ci/lint
+	@source .ci/lib && $(STAGE) clippy python3 .ci/cached_cargo.py clippy clippy --locked --workspace --all-targets -- -D warnings
 
 .PHONY: fix
 fix: ## Format the code and apply the fixes that clippy is sure of
@@ -38,11 +44,11 @@ fix: ## Format the code and apply the fixes that clippy is sure of
 	cargo fmt --all
 
 .PHONY: deny
-deny: ## Check licences, sources and duplicates of dependencies (needs `make tools`)
-	@$(STAGE) deny cargo deny --log-level error check bans licenses sources
+deny: ## Check licences, sources and duplicates of dependencies
+	@$(STAGE) deny .ci/tools deny --log-level error check bans licenses sources
 
 .PHONY: advisories
-advisories: ## Check dependencies against the RustSec database (needs `make tools`, fetches it)
+advisories: ## Check dependencies against the RustSec database (fetches it)
 	@.ci/advisories
 
 .PHONY: optimized
@@ -81,10 +87,8 @@ cluster: ## Start a Kubernetes cluster of three zones with what is built here (C
 	@$(STAGE) cluster e2e/cluster/up
 	@$(STAGE) install e2e/cluster/install $(PROFILE)
 
-# Those that take long are left to `make accept`: with them, CI needs more than its 90 minutes on a slow machine.
-TESTS ?= --skip accept:: --skip chart:: --skip claims:: --skip deletion:: --skip mirrors:: --skip nodes_come_and_go
 .PHONY: e2e
-e2e: ## Run the shorter tests on that cluster (TESTS= for all)
+e2e: ## Run the tests on that cluster that CI runs for this commit (TESTS=NAME for others)
 	@$(STAGE) e2e e2e/cluster/test $(TESTS)
 
 .PHONY: cluster-down
@@ -92,9 +96,5 @@ cluster-down: ## Delete it
 	@e2e/cluster/down
 
 .PHONY: clients
-clients: ## Make ready the AWS clients that the tests run, shellcheck and sample data
-	@$(STAGE) clients .ci/clients
-
-.PHONY: tools
-tools: ## Install cargo-deny if it is missing
-	@$(STAGE) tools .ci/tools
+clients: ## Make ready the AWS clients that the tests run, and sample data
+	@$(STAGE) clients .ci/clients all

@@ -11,7 +11,11 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
-      - run: .ci/run
+        with:
+          # The number of commits decides which long tests have their turn.
+          fetch-depth: 0
+      # Some tests mount file systems and make network namespaces.
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run
   images:
     # As users make them. The tests above run in images of what was built for them.
     runs-on: ubuntu-24.04
@@ -29,4 +33,4 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
-      - run: make tools advisories
+      - run: make advisories

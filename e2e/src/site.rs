@@ -99,7 +99,9 @@ impl Site {
     /// # Panics
     /// If the system has no room for one.
     pub fn of_member(configuration: impl FnOnce(&Path) -> String) -> Self {
-        let mut site = Self::empty();
+        // All members share one disk here, so a sync that stalls would cost each of them its leases at once.
+        let folder = env::var_os("STATOR_CLUSTER_TMPDIR").map_or_else(env::temp_dir, PathBuf::from);
+        let mut site = Self::empty_in(&folder);
         let file = site.path.join("node.yaml");
         fs::write(&file, configuration(&site.data())).expect("the configuration can be written");
         site.arguments = vec!["serve".into(), "--config".into(), file.into_os_string()];
@@ -118,9 +120,13 @@ impl Site {
     }
 
     fn empty() -> Self {
+        Self::empty_in(&env::temp_dir())
+    }
+
+    fn empty_in(folder: &Path) -> Self {
         let dir = tempfile::Builder::new()
             .prefix("stator-e2e-")
-            .tempdir()
+            .tempdir_in(folder)
             .expect("a temporary directory can be made");
         let path = dir.path().to_path_buf();
         let (arguments, variables) = (Vec::new(), Vec::new());

@@ -1,4 +1,4 @@
-//! The memory of a node does not grow with the table that it archives, restores, exports or imports. `make test` leaves it out, for it
+//! The memory of a node does not grow with the table that it archives, restores, exports or imports. `make check` leaves it out, for it
 //! writes gigabytes: `.ci/accept archive-memory` runs it.
 #![cfg(target_os = "linux")]
 

@@ -1,4 +1,4 @@
-//! Keys in Vault, and behind a KMS plugin of Kubernetes. `make test` leaves it out, for both have to be installed first:
+//! Keys in Vault, and behind a KMS plugin of Kubernetes. `make check` leaves it out, for both have to be installed first:
 //! `.ci/accept key-services` does that.
 
 use std::path::{Path, PathBuf};

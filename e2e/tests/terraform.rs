@@ -1,4 +1,4 @@
-//! Terraform and its provider for AWS, unmodified, manage tables, their recovery, auto-scaling, policies and replicas. `make test` leaves it out, for both have to be
+//! Terraform and its provider for AWS, unmodified, manage tables, their recovery, auto-scaling, policies and replicas. `make check` leaves it out, for both have to be
 //! installed first: `.ci/accept terraform` does that.
 
 use std::env;

@@ -1,4 +1,4 @@
-//! The nodes of a release are replaced by the present ones, one after the other, while clients go on. `make test` leaves it out,
+//! The nodes of a release are replaced by the present ones, one after the other, while clients go on. `make check` leaves it out,
 //! for the release has to be built first: `.ci/accept upgrade` does that.
 
 use std::env;

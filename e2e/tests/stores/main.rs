@@ -1,4 +1,4 @@
-//! The archive in the servers that people run, while these are in trouble. `make test` leaves it out, for they have to be installed
+//! The archive in the servers that people run, while these are in trouble. `make check` leaves it out, for they have to be installed
 //! first: `.ci/accept stores` does that.
 
 mod emulators;

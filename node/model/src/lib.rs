@@ -7,9 +7,8 @@
 //! It also has what every crate can reach and no release has: the list of defects made on purpose, and
 //! [`planted!`], which stands where one breaks its rule.
 
-/// Whether this defect is made here, on purpose. `false` in every build but one with `--cfg planted`: see
-/// `planted`.
-#[cfg(not(planted))]
+/// Whether this defect is made here, on purpose. Always `false` in a release.
+#[cfg(not(debug_assertions))]
 #[macro_export]
 macro_rules! planted {
     ($defect:ident) => {
@@ -17,7 +16,7 @@ macro_rules! planted {
     };
 }
 /// Whether this defect is made here, on purpose: see [`mod@planted`].
-#[cfg(planted)]
+#[cfg(debug_assertions)]
 #[macro_export]
 macro_rules! planted {
     ($defect:ident) => {
@@ -40,7 +39,7 @@ pub mod limits;
 pub mod number;
 pub mod object_store;
 pub mod pause;
-#[cfg(planted)]
+#[cfg(debug_assertions)]
 pub mod planted;
 pub mod region;
 pub mod replication;

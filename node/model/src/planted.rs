@@ -1,7 +1,7 @@
 //! Defects made on purpose: whoever looks for defects must find them, or proves nothing.
 //!
 //! Each breaks one rule, at the place where that rule is kept: there stands [`planted!`](crate::planted!) with
-//! its name. Only builds with `--cfg planted` have them, and there only a thread that has [armed](arm) one.
+//! its name. Only builds with debug assertions have them, and there only a thread that has [armed](arm) one.
 //! The simulator arms each in turn and must find it; what it found is in `docs/planted-defects.md`.
 
 use std::cell::Cell;

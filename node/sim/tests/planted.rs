@@ -4,10 +4,10 @@
 //! begins: with the run that found the defect last. What a seed does moves with the program; where that run
 //! finds nothing any more, the search goes on through all seeds.
 //!
-//! Only in a build that has the defects: `make planted`. `STATOR_PLANTED` names the only one to look for, and
+//! A program of its own, because it silences panics. `make planted` runs it alone. `STATOR_PLANTED` names the only one to look for, and
 //! has the run printed that finds it; `STATOR_REWRITE=1` writes the page anew.
 
-#![cfg(planted)]
+#![cfg(debug_assertions)]
 
 use std::panic;
 use std::path::Path;
@@ -26,7 +26,7 @@ const HEAD: &str = "\
 # Planted defects
 
 Whoever looks for defects must find them, or proves nothing. So each of these can be made on purpose: it breaks one
-rule, at the place where that rule is kept; there the code says `planted!(Name)`. Only a build with `--cfg planted` has
+rule, at the place where that rule is kept; there the code says `planted!(Name)`. Only a build with debug assertions has
 them, never a release. `make planted` arms one after the other and runs the simulator until a check finds it.
 
 The last column names the run and its seed: a single node, a cluster, nodes that are forming a cluster, the units of a

@@ -27,7 +27,7 @@ impl Bucket {
             .stdout(Stdio::null())
             .stderr(Stdio::piped())
             .spawn()
-            .expect("there is moto_server: `e2e/cluster/moto` installs it");
+            .expect("there is moto_server: `make clients` installs it");
         let logs = BufReader::new(server.stderr.take().expect("it has logs"));
         let mut bucket = Self { server, address: String::new() };
         let mut lines = logs.lines().map_while(Result::ok);
