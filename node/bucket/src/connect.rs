@@ -7,8 +7,8 @@ use std::io::ErrorKind;
 use std::os::unix::fs::DirBuilderExt;
 use std::time::Duration;
 
-use object_store::aws::AmazonS3Builder;
-use object_store::azure::MicrosoftAzureBuilder;
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
+use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
 use object_store::gcp::GoogleCloudStorageBuilder;
 use object_store::local::LocalFileSystem;
 use object_store::{Certificate, ClientOptions, RetryConfig};
@@ -16,6 +16,7 @@ use stator_archive::BucketError;
 use stator_model::{ObjectStore, StoreKind};
 
 use crate::failed;
+use crate::settings::{check_url, check_word};
 
 /// How long a request may take. The largest objects have some 40 MB.
 const REQUEST_TIME: Duration = Duration::from_secs(120);
@@ -27,51 +28,74 @@ const RETRY_TIME: Duration = Duration::from_secs(5);
 type AnyStore = Box<dyn object_store::ObjectStore>;
 
 pub(crate) fn client(store: &ObjectStore) -> Result<AnyStore, BucketError> {
-    let client = match store.uri.kind {
+    store.endpoint.iter().try_for_each(|url| check_url("the endpoint", url))?;
+    match store.uri.kind {
         StoreKind::S3 => s3(store),
         StoreKind::Google => google(store),
         StoreKind::Azure => azure(store),
-        StoreKind::Folder => return folder(&store.uri.bucket),
-    };
-    client.map_err(failed)
+        StoreKind::Folder => folder(&store.uri.bucket),
+    }
 }
 
-fn s3(store: &ObjectStore) -> object_store::Result<AnyStore> {
+fn s3(store: &ObjectStore) -> Result<AnyStore, BucketError> {
     let mut builder = match has_credentials(store, "AWS_") {
         true => AmazonS3Builder::new(),
         false => AmazonS3Builder::from_env(),
     };
     for (name, value) in credentials(store, "AWS_") {
-        builder = builder.with_config(name.parse()?, value);
+        builder = builder.with_config(name.parse().map_err(failed)?, value);
     }
     if let Some(endpoint) = &store.endpoint {
-        builder = builder.with_config("aws_endpoint_url_s3".parse()?, endpoint);
+        builder = builder.with_config(AmazonS3ConfigKey::S3Endpoint, endpoint);
     }
     if let Some(region) = &store.region {
         builder = builder.with_region(region);
     }
+    check_s3(&builder)?;
     // Not all servers have bulk deletes, or tags.
     let builder = builder.with_disable_bulk_delete(true).with_disable_tagging(true);
     let builder = builder.with_client_options(options(store)?).with_retry(retries());
-    Ok(Box::new(builder.with_bucket_name(&store.uri.bucket).build()?))
+    Ok(Box::new(builder.with_bucket_name(&store.uri.bucket).build().map_err(failed)?))
 }
 
-fn google(store: &ObjectStore) -> object_store::Result<AnyStore> {
+/// Asks the builder, because its values may come from the environment of the node.
+fn check_s3(builder: &AmazonS3Builder) -> Result<(), BucketError> {
+    use AmazonS3ConfigKey::{AccessKeyId, Endpoint, Region, S3Endpoint, Token};
+    let value = |key| builder.get_config_value(&key);
+    let words =
+        [("AWS_ACCESS_KEY_ID", AccessKeyId), ("AWS_SESSION_TOKEN", Token), ("the region", Region)];
+    for (field, key) in words {
+        check_word(field, &value(key).unwrap_or_default())?;
+    }
+    match (value(S3Endpoint).or_else(|| value(Endpoint)), value(Region)) {
+        (Some(url), _) => check_url("the endpoint", &url),
+        (None, Some(region)) => {
+            check_url("the endpoint of the region", &format!("https://s3.{region}.amazonaws.com"))
+        }
+        (None, None) => Ok(()),
+    }
+}
+
+fn google(store: &ObjectStore) -> Result<AnyStore, BucketError> {
     let mut builder = match has_credentials(store, "GOOGLE_") {
         true => GoogleCloudStorageBuilder::new(),
         false => GoogleCloudStorageBuilder::from_env(),
     };
     for (name, value) in credentials(store, "GOOGLE_") {
-        builder = builder.with_config(name.parse()?, value);
+        builder = builder.with_config(name.parse().map_err(failed)?, value);
+        let key: serde_json::Value = serde_json::from_str(value).unwrap_or_default();
+        if let Some(url) = key.get("gcs_base_url").and_then(serde_json::Value::as_str) {
+            check_url("gcs_base_url of GOOGLE_SERVICE_ACCOUNT_KEY", url)?;
+        }
     }
     if let Some(endpoint) = &store.endpoint {
         builder = builder.with_base_url(endpoint);
     }
     let builder = builder.with_client_options(options(store)?).with_retry(retries());
-    Ok(Box::new(builder.with_bucket_name(&store.uri.bucket).build()?))
+    Ok(Box::new(builder.with_bucket_name(&store.uri.bucket).build().map_err(failed)?))
 }
 
-fn azure(store: &ObjectStore) -> object_store::Result<AnyStore> {
+fn azure(store: &ObjectStore) -> Result<AnyStore, BucketError> {
     // The name of the account is needed with the identity of a pod, too.
     let has_secret = credentials(store, "AZURE_").any(|(name, _)| name.ends_with("_key"));
     let mut builder = match has_secret {
@@ -79,13 +103,28 @@ fn azure(store: &ObjectStore) -> object_store::Result<AnyStore> {
         false => MicrosoftAzureBuilder::from_env(),
     };
     for (name, value) in credentials(store, "AZURE_") {
-        builder = builder.with_config(name.parse()?, value);
+        builder = builder.with_config(name.parse().map_err(failed)?, value);
     }
     if let Some(endpoint) = &store.endpoint {
         builder = builder.with_endpoint(endpoint.clone());
     }
+    check_azure(&builder)?;
     let builder = builder.with_client_options(options(store)?).with_retry(retries());
-    Ok(Box::new(builder.with_container_name(&store.uri.bucket).build()?))
+    Ok(Box::new(builder.with_container_name(&store.uri.bucket).build().map_err(failed)?))
+}
+
+fn check_azure(builder: &MicrosoftAzureBuilder) -> Result<(), BucketError> {
+    let value = |key| builder.get_config_value(&key);
+    check_word("AZURE_STORAGE_TOKEN", &value(AzureConfigKey::Token).unwrap_or_default())?;
+    let Some(account) = value(AzureConfigKey::AccountName) else { return Ok(()) };
+    check_word("AZURE_STORAGE_ACCOUNT_NAME", &account)?;
+    match value(AzureConfigKey::Endpoint) {
+        Some(url) => check_url("the endpoint", &url),
+        None => check_url(
+            "the endpoint of AZURE_STORAGE_ACCOUNT_NAME",
+            &format!("https://{account}.blob.core.windows.net"),
+        ),
+    }
 }
 
 fn folder(path: &str) -> Result<AnyStore, BucketError> {
@@ -112,11 +151,11 @@ fn has_credentials(store: &ObjectStore, cloud: &str) -> bool {
     credentials(store, cloud).next().is_some()
 }
 
-fn options(store: &ObjectStore) -> object_store::Result<ClientOptions> {
+fn options(store: &ObjectStore) -> Result<ClientOptions, BucketError> {
     let is_plain = store.endpoint.as_ref().is_some_and(|url| url.starts_with("http://"));
     let mut options = ClientOptions::new().with_allow_http(is_plain);
     if let Some(pem) = &store.ca {
-        for certificate in Certificate::from_pem_bundle(pem.as_bytes())? {
+        for certificate in Certificate::from_pem_bundle(pem.as_bytes()).map_err(failed)? {
             options = options.with_root_certificate(certificate);
         }
     }

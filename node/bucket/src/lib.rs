@@ -5,6 +5,7 @@
 
 mod connect;
 mod pace;
+mod settings;
 
 use std::ops::Range;
 use std::sync::Arc;

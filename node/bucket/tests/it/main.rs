@@ -1,5 +1,7 @@
 //! What the archive relies on in a [`Bucket`]: the client of a folder keeps it, and so does the bucket in memory that other tests use.
 
+mod settings;
+
 use std::sync::Arc;
 
 use bytes::Bytes;

@@ -8,7 +8,7 @@ use stator_admin::api::{
 };
 use stator_archive::Error;
 use stator_catalog::ArchiveCommand;
-use stator_model::{ArchivedTable, ClusterId, ObjectStore};
+use stator_model::{ArchivedTable, ClusterId, ObjectStore, StoreKind};
 
 use super::archive::invalid;
 use super::{CATCH_UP_TIME, unavailable};
@@ -78,6 +78,11 @@ pub(super) async fn put(
     declared: &DeclareStore,
 ) -> Result<ArchiveCommand, Failure> {
     let new = declared.validate(name).map_err(invalid)?;
+    // A folder may be mounted later.
+    if new.uri.kind != StoreKind::Folder {
+        let unusable = |why| Failure::new(Reason::BadRequest, format!("spec: {why}"));
+        here.connect(&new).map_err(unusable)?;
+    }
     if let Ok(old) = open(here, name)
         && old.declared.uri == new.uri
     {

@@ -70,8 +70,9 @@ fn declaration(options: &PutStore) -> Result<DeclareStore, Error> {
 fn credentials(uri: &StoreUri) -> Result<BTreeMap<String, SecretKey>, Error> {
     let names = CREDENTIALS.into_iter().filter(|name| is_credential_of(uri.kind, name));
     let variable = |name: &str| {
-        let value = std::env::var(name).ok().filter(|value| !value.is_empty())?;
-        Some((name.to_owned(), SecretKey(value)))
+        // A value from a file often ends with its line break.
+        let value = std::env::var(name).ok()?.trim().to_owned();
+        (!value.is_empty()).then(|| (name.to_owned(), SecretKey(value)))
     };
     let found: BTreeMap<_, _> = names.filter_map(variable).collect();
     if found.is_empty() { Err(Error::NoCredentials) } else { Ok(found) }
