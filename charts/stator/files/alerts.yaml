@@ -144,6 +144,15 @@ groups:
         They serve on, but a node that restarts cannot open its disk. Their logs say why:
         kubectl logs --namespace {{ $labels.namespace }} --selector app.kubernetes.io/component=node
       runbook_url: https://github.com/stator-db/stator/blob/main/docs/encryption.md#at-rest
+  - alert: StatorEncryptionKeyOverwritten
+    expr: max by (namespace, key) (stator_encryption_key_overwritten) == 1
+    labels: {severity: warning}
+    annotations:
+      summary: The key {{ $labels.key }} in {{ $labels.namespace }} was overwritten with another value
+      description: >-
+        Your copy of it does not open the disks of nodes that are added from now on. Put the first value back, or add a
+        new version and keep a copy of that.
+      runbook_url: https://github.com/stator-db/stator/blob/main/docs/encryption.md#at-rest
   - alert: StatorSidecarServesStale
     expr: sum by (namespace) (rate(stator_sidecar_answers_total{source="stale"}[2m])) > 0
     for: 3m

@@ -1,9 +1,10 @@
 //! The folder of keys. Each file is a version byte and a protobuf message, and is replaced whole.
 //!
 //! ```text
-//! root-NAME     a root key, as the service of that name has wrapped it
-//! node          the data key of the catalog, and of the states of partitions in the log. It also masks the keys of the store
-//! table-ID      the data key of a table or of a global index
+//! root-NAME           a root key, as the service of that name has wrapped it
+//! earlier-root-NAME   the same, under values of that service's key that were overwritten
+//! node                the data key of the catalog, and of the states of partitions in the log. It also masks the keys of the store
+//! table-ID            the data key of a table or of a global index
 //! ```
 
 use std::fs::{self, File};

@@ -12,7 +12,7 @@ use stator_store::encrypted::{Cipher, Ciphers};
 
 use crate::files::Folder;
 use crate::key::{Key, KeyId, id_in, random};
-use crate::roots::{self, Roots};
+use crate::roots::{self, Refreshed, Roots};
 use crate::{Error, Service};
 
 const NODE: &str = "node";
@@ -150,12 +150,11 @@ impl Keyring {
         tables.into_iter().try_for_each(|table| self.release(table, None))
     }
 
-    /// Asks a service, and has its newest key wrap the root key. Returns the version of that key, and whether it is another than before.
-    /// One caller at a time.
+    /// Asks a service, and has its newest key wrap the root key. One caller at a time.
     ///
     /// # Errors
     /// If the service does not answer or refuses. All stays as it was.
-    pub fn refresh(&self, service: &str) -> Result<(String, bool), Error> {
+    pub fn refresh(&self, service: &str) -> Result<Refreshed, Error> {
         self.roots.refresh(&self.folder, service)
     }
 

@@ -25,5 +25,6 @@ mod service;
 
 pub use error::Error;
 pub use keyring::{Keyring, Keys};
+pub use roots::Refreshed;
 pub use scratch::Scrambled;
 pub use service::{Service, Vault};

@@ -1,4 +1,7 @@
 //! Root keys: one for each service, which has wrapped it.
+//!
+//! A key may be overwritten by another of the same version, as by a setup script that runs twice. Its owner then has a copy of the old
+//! value, or of the new one. So the root key is kept under both, until a new version wraps it.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -9,6 +12,27 @@ use crate::service::Wrapped;
 use crate::{Error, Service};
 
 const PREFIX: &str = "root-";
+const EARLIER: &str = "earlier-root-";
+/// Earlier wrappings of one root key, at most. The oldest and the newest stay.
+const EARLIER_KEPT: usize = 16;
+
+/// The root key under earlier values of the version that wraps it now, the oldest first.
+#[derive(Clone, PartialEq, prost::Message)]
+struct Earlier {
+    #[prost(message, repeated, tag = "1")]
+    wrappings: Vec<Wrapped>,
+}
+
+/// What a service has answered.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Refreshed {
+    /// The version of its key that wraps the root key.
+    pub version: String,
+    /// Whether that is another key than before.
+    pub is_new: bool,
+    /// Whether this version had another value at first. That value still opens the directory.
+    pub is_overwritten: bool,
+}
 
 pub(crate) struct Roots {
     /// By their names. The first is for all that names no other.
@@ -38,37 +62,56 @@ impl Roots {
         }
         let service = self.service(name)?;
         let Some(wrapped) = folder.read::<Wrapped>(&file(name))? else { return Ok(None) };
-        let root = Arc::new(Key::new([0; 4], service.unwrap(&wrapped).map_err(failed(name))?));
+        let secret = service.unwrap(&wrapped).or_else(|why| {
+            earlier(folder, name).iter().find_map(|it| service.unwrap(it).ok()).ok_or(why)
+        });
+        let root = Arc::new(Key::new([0; 4], secret.map_err(failed(name))?));
         self.lock().insert(name.to_owned(), Arc::clone(&root));
         Ok(Some(root))
     }
 
-    /// Has the newest key of a service wrap its root key, which is made if there is none. Returns the version of that key, and whether it
-    /// is another than before. One caller at a time.
-    pub(crate) fn refresh(&self, folder: &Folder, name: &str) -> Result<(String, bool), Error> {
+    /// Has the newest key of a service wrap its root key, which is made if there is none. One caller at a time.
+    pub(crate) fn refresh(&self, folder: &Folder, name: &str) -> Result<Refreshed, Error> {
         let (service, known) = (self.service(name)?, self.load(folder, name)?);
         let root = known.unwrap_or_else(|| Arc::new(Key::new([0; 4], random())));
         let wrapped = service.wrap(&root.secret).map_err(failed(name))?;
         if service.unwrap(&wrapped).map_err(failed(name))? != root.secret {
             return Err(failed(name)("it unwraps something else than it has wrapped".to_owned()));
         }
-        // A key may be replaced by another of the same version: what is on disk has to open, too.
         let stored = folder.read::<Wrapped>(&file(name)).ok().flatten();
-        let is_current =
-            |it: &Wrapped| it.version == wrapped.version && service.unwrap(it) == Ok(root.secret);
-        let is_new = !stored.as_ref().is_some_and(is_current);
+        let stored = stored.filter(|it| it.version == wrapped.version);
+        let opens = |it: &Wrapped| service.unwrap(it) == Ok(root.secret);
+        let is_new = !stored.as_ref().is_some_and(opens);
+        let before = earlier(folder, name);
+        let mut kept = before.clone();
+        kept.retain(|it| it.version == wrapped.version);
+        if let Some(replaced) = stored.filter(|it| is_new && !kept.contains(it)) {
+            if kept.len() >= EARLIER_KEPT {
+                kept.remove(1);
+            }
+            kept.push(replaced);
+            // IMPORTANT: before it is replaced.
+            folder.write(&earlier_file(name), &Earlier { wrappings: kept.clone() })?;
+        }
         if is_new {
             folder.write(&file(name), &wrapped)?;
         }
+        if kept.is_empty() && !before.is_empty() {
+            folder.remove(&earlier_file(name))?;
+        }
+        let is_overwritten = kept.first().is_some_and(|first| !opens(first));
         self.lock().insert(name.to_owned(), root);
-        Ok((wrapped.version, is_new))
+        Ok(Refreshed { version: wrapped.version, is_new, is_overwritten })
     }
 
     /// Deletes the root keys of services that are not configured any more. They must wrap nothing.
     pub(crate) fn delete_others(&self, folder: &Folder) -> Result<(), Error> {
-        let mut others =
-            folder.list(PREFIX)?.into_iter().filter(|name| self.service(name).is_err());
-        others.try_for_each(|name| folder.remove(&file(&name)))
+        for prefix in [EARLIER, PREFIX] {
+            let mut others =
+                folder.list(prefix)?.into_iter().filter(|name| self.service(name).is_err());
+            others.try_for_each(|name| folder.remove(&format!("{prefix}{name}")))?;
+        }
+        Ok(())
     }
 
     fn service(&self, name: &str) -> Result<&Service, Error> {
@@ -85,6 +128,15 @@ impl Roots {
 
 pub(crate) fn file(name: &str) -> String {
     format!("{PREFIX}{name}")
+}
+
+fn earlier_file(name: &str) -> String {
+    format!("{EARLIER}{name}")
+}
+
+/// None if their file is damaged: the current wrapping does not need it.
+fn earlier(folder: &Folder, name: &str) -> Vec<Wrapped> {
+    folder.read::<Earlier>(&earlier_file(name)).ok().flatten().unwrap_or_default().wrappings
 }
 
 fn failed(name: &str) -> impl Fn(String) -> Error {

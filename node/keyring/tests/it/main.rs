@@ -7,7 +7,7 @@ use std::fs;
 use std::io::{Cursor, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::PathBuf;
 
-use stator_keyring::{Error, Keyring, Scrambled, Service};
+use stator_keyring::{Error, Keyring, Refreshed, Scrambled, Service};
 use stator_model::{TableId, TabletId};
 use stator_store::encrypted::Ciphers as _;
 use tempfile::TempDir;
@@ -85,7 +85,9 @@ fn what_is_encrypted_stays_readable_until_the_last_tablet_of_its_table_is_droppe
                 }
                 5 => {
                     place.add_version(name, step);
-                    assert_eq!(keyring.refresh(name).unwrap(), (step.to_string(), true));
+                    let (version, is_new, is_overwritten) = (step.to_string(), true, false);
+                    let expected = Refreshed { version, is_new, is_overwritten };
+                    assert_eq!(keyring.refresh(name).unwrap(), expected);
                     (0..step).for_each(|old| {
                         _ = fs::remove_file(place.path(name).join(old.to_string()))
                     });
@@ -125,6 +127,35 @@ fn a_key_can_be_taken_away_once_it_wraps_nothing() {
     assert!(place.refusal(&["cluster"]).contains(r#"has data under the key "payments""#));
     keyring.rewrap(|_| Some("cluster".to_owned())).unwrap();
     assert_eq!(place.open(&["cluster"], false).unwrap().wrapped_by("cluster"), 2);
+}
+
+#[test]
+fn each_value_of_a_key_that_was_overwritten_opens_the_directory_until_there_is_a_new_version() {
+    let place = Place::new();
+    let keyring = place.open(&NAMES, true).unwrap();
+    let write = |digits: &str| fs::write(place.path("cluster/1"), digits).unwrap();
+    let is_overwritten = || keyring.refresh("cluster").unwrap().is_overwritten;
+    let saved = fs::read_to_string(place.path("cluster/1")).unwrap();
+    // A pipeline that makes the key anew with each run.
+    let others: Vec<_> = (1..40).map(|run| format!("{run:064x}")).collect();
+    for other in &others {
+        write(other);
+        assert!(is_overwritten() && is_overwritten());
+    }
+    for digits in [&saved, &others[37], &others[38]] {
+        write(digits);
+        place.open(&NAMES, false).unwrap();
+    }
+    write(&saved);
+    assert!(!is_overwritten());
+
+    place.add_version("cluster", 2);
+    assert!(!is_overwritten());
+    fs::remove_file(place.path("cluster/2")).unwrap();
+    for digits in [&saved, &others[38]] {
+        write(digits);
+        assert!(place.refusal(&NAMES).contains("cluster/2"), "a rotation revokes version 1");
+    }
 }
 
 #[test]

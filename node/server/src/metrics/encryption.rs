@@ -6,6 +6,7 @@ use prometheus::{IntGauge, IntGaugeVec, Opts, Registry};
 pub(crate) struct EncryptionMetrics {
     pub(crate) up: IntGaugeVec,
     pub(crate) versions: IntGaugeVec,
+    pub(crate) overwritten: IntGaugeVec,
     pub(crate) wrapped: IntGaugeVec,
     pub(crate) waiting: IntGauge,
 }
@@ -26,6 +27,11 @@ impl EncryptionMetrics {
                 "stator_encryption_key_info",
                 "Always 1. The label has the version of the key that this node needs to start.",
                 &["key", "version"],
+            )?,
+            overwritten: family(
+                "stator_encryption_key_overwritten",
+                "1 if the version of the key that this node needs has another value than at first.",
+                &["key"],
             )?,
             wrapped: family(
                 "stator_encryption_data_keys",

@@ -6,6 +6,7 @@ use std::time::Duration;
 use std::{io, thread};
 
 use stator_catalog::Catalog;
+use stator_keyring::Refreshed;
 
 use super::Encryption;
 use crate::clock;
@@ -72,8 +73,18 @@ impl Upkeep {
         let refreshed = encryption.keyring.refresh(key);
         self.metrics.up.with_label_values(&[key]).set(refreshed.is_ok().into());
         match refreshed {
-            Ok((version, is_new)) => {
-                if is_new {
+            Ok(Refreshed { version, is_new, is_overwritten }) => {
+                let overwritten = self.metrics.overwritten.with_label_values(&[key]);
+                let is_news = is_new || overwritten.get() == 0;
+                overwritten.set(is_overwritten.into());
+                if is_overwritten && is_news {
+                    tracing::warn!(
+                        key,
+                        version,
+                        "this version of the key was overwritten with another value, and both open the node: put the first value \
+                         back, or add a new version and keep a copy of that"
+                    );
+                } else if is_new {
                     tracing::info!(
                         key,
                         version,
