@@ -9,7 +9,7 @@
 //! PREFIX/AWSDynamoDB/ID/manifest-summary.json     written last
 //! ```
 //!
-//! Each manifest has its MD5 next to it, under both names that tools look for: `.checksum` and `.md5`.
+//! Each manifest has its MD5 next to it in base64, under both names that tools look for: `.checksum` and `.md5`.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -83,7 +83,7 @@ impl Layout<'_> {
         let mut objects = Vec::new();
         for (name, text) in [(FILES, self.files_text(files)), (SUMMARY, self.summary_text(summary))]
         {
-            let checksum = Bytes::from(hex(&Md5::digest(&text)));
+            let checksum = Bytes::from(STANDARD.encode(Md5::digest(&text)));
             let key = |ending| self.own(&format!("{name}.{ending}"));
             objects.extend(CHECKSUMS.map(|ending| (key(ending), checksum.clone())));
             objects.push((key("json"), text.into()));

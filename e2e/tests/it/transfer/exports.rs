@@ -4,6 +4,8 @@ use aws_sdk_dynamodb::primitives::Blob;
 use aws_sdk_dynamodb::types::{
     ExportFormat, ExportType, ExportViewType, IncrementalExportSpecification, InputCompressionType,
 };
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD as BASE64;
 use md5::{Digest, Md5};
 use serde_json::{Value, json};
 
@@ -32,7 +34,10 @@ impl<Host> Rig<Host> {
         };
         let manifest = |key: &str| {
             let bytes = self.read(key);
-            assert_eq!(self.read(&key.replace(".json", ".checksum")), md5(&bytes).as_bytes());
+            let checksum = BASE64.encode(Md5::digest(&bytes));
+            for ending in [".checksum", ".md5"] {
+                assert_eq!(self.read(&key.replace(".json", ending)), checksum.as_bytes());
+            }
             let lines = serde_json::Deserializer::from_slice(&bytes).into_iter();
             lines.collect::<Result<Vec<Value>, _>>().expect("it is JSON")
         };

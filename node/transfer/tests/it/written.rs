@@ -150,7 +150,7 @@ fn incremental_exports_share_their_folder_of_data() {
     let layout = Layout { prefix: None, id: "01-ab", format: ExportFormat::DynamoDbJson, extent };
     assert_eq!(layout.data(3), "AWSDynamoDB/data/01-ab-000003.json.gz");
     let objects = layout.manifests(&SUMMARY, &[]);
-    assert_eq!(objects[0].1, "d41d8cd98f00b204e9800998ecf8427e", "the MD5 of nothing");
+    assert_eq!(objects[0].1, "1B2M2Y8AsgTpgAmY7PhCfg==", "the MD5 of nothing");
     let summary: Value = serde_json::from_slice(&objects[5].1).unwrap();
     let members =
         ["version", "exportToTime", "outputView", "exportType"].map(|name| &summary[name]);
