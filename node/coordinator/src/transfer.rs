@@ -27,6 +27,7 @@ use crate::tables::{self, NotMade};
 use crate::{DEADLINE, Environment, Noted, leader_of};
 
 mod bad_rows;
+mod completeness;
 mod export;
 mod import;
 mod place;

@@ -19,9 +19,9 @@ use stator_model::transfer::{ExportFormat, Extent, Listed, export_key};
 use stator_model::{Civil, UnixMillis};
 use stator_protocol::JsonWriter;
 
-const STARTED: &str = "_started";
-const FILES: &str = "manifest-files";
-const SUMMARY: &str = "manifest-summary";
+pub(crate) const STARTED: &str = "_started";
+pub(crate) const FILES: &str = "manifest-files";
+pub(crate) const SUMMARY: &str = "manifest-summary";
 const CHECKSUMS: [&str; 2] = ["checksum", "md5"];
 
 /// Where the objects of one export are in its bucket.

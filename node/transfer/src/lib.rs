@@ -8,9 +8,11 @@
 //! amount of work in each step, whatever the file unpacks to.
 
 mod layout;
+mod manifest;
 mod read;
 mod write;
 
 pub use layout::{Layout, Summary, is_data};
+pub use manifest::{Checksum, ExportFolder};
 pub use read::{Fault, Reader, Row, Step};
 pub use write::{DataFile, NetChange};

@@ -178,3 +178,38 @@ async fn an_import_goes_on_after_a_kill_and_counts_each_row_once() {
     }
     rig.host.site.assert_no_panic();
 }
+
+#[tokio::test]
+async fn the_import_of_an_export_that_is_not_whole_fails_by_the_name_of_the_file() {
+    let rig = Rig::start().await;
+    let arn = rig.recoverable("orders").await;
+    let put = rig.client.put_item().table_name("orders").set_item(Some(item("a", "1")));
+    put.send().await.unwrap();
+    let summary = rig.exported(rig.export(&arn)).await.export_manifest.unwrap();
+    let folder = summary.strip_suffix("manifest-summary.json").unwrap();
+    let files: Value =
+        serde_json::from_slice(&rig.read(&summary.replace("summary", "files"))).unwrap();
+    let (file, data) = (files["dataFileS3Key"].as_str().unwrap(), format!("{folder}data/"));
+    let import = async |prefix: &str| {
+        let import = rig.import("copy", prefix, InputFormat::DynamodbJson);
+        rig.imported(import.input_compression_type(InputCompressionType::Gzip)).await
+    };
+    let other = packed(&InputCompressionType::Gzip, r#"{"Item":{"pk":{"S":"b"}}}"#);
+    for (prefix, key, bytes) in [
+        (folder, file, None),
+        (folder, file, Some(Vec::new())),
+        (&data, file, Some(other)),
+        (folder, &summary, None),
+    ] {
+        let whole = rig.read(key);
+        match bytes {
+            Some(bytes) => rig.write(key, bytes),
+            None => std::fs::remove_file(rig.path(key)).unwrap(),
+        }
+        let failed = import(prefix).await;
+        assert!(failed.failure_message().is_some_and(|it| it.contains(key)), "{key}: {failed:?}");
+        until_gone(&rig.client, "copy").await;
+        rig.write(key, whole);
+    }
+    assert_eq!(counts(&import(&data).await), [1, 1, 0]);
+}

@@ -14,10 +14,10 @@ use stator_model::transfer::{Ending, Import, Job, Progress};
 use stator_model::{Loading, Location, TableDescription};
 use stator_operation::put_item::PutItem;
 use stator_operation::transfer::checked_item;
-use stator_transfer::{Reader, Row, Step, is_data};
+use stator_transfer::{Checksum, Reader, Row, Step, is_data};
 
 use super::bad_rows::BadRows;
-use super::{Noting, Stop, place};
+use super::{Noting, Stop, completeness, place};
 use crate::{Environment, archive};
 
 /// Bytes of an object that are fetched at once.
@@ -43,9 +43,9 @@ pub(super) async fn run(
     let listed = opened.bucket.list(job.place.folder()).await;
     let mut objects =
         listed.map_err(|error| if is_first { place::at_first(error) } else { error.into() })?;
-    objects.retain(|it| {
-        it.name.starts_with(prefix) && is_data(&it.name) && !opened.is_archive(&it.name)
-    });
+    objects.retain(|it| it.name.starts_with(prefix) && !opened.is_archive(&it.name));
+    let checksums = completeness::checksums(&*opened.bucket, prefix, &objects).await?;
+    objects.retain(|it| is_data(&it.name));
     if objects.is_empty() && is_first {
         let message = format!("The bucket has no data file whose key begins with {prefix:?}");
         return Err(Stop::Ended(Ending::failed("S3NoSuchKey", message)));
@@ -57,6 +57,7 @@ pub(super) async fn run(
         job,
         import,
         bucket: &*opened.bucket,
+        checksums,
         bad_rows,
         progress,
         noted,
@@ -79,6 +80,8 @@ struct Work<'a> {
     job: &'a Job,
     import: &'a Import,
     bucket: &'a dyn Bucket,
+    /// Those that the manifests of exports have, by the keys of the files.
+    checksums: BTreeMap<String, String>,
     bad_rows: BadRows,
     progress: Progress,
     noted: &'a mut Noting,
@@ -92,7 +95,7 @@ impl Work<'_> {
             (self.progress.cursor, self.progress.rows) = (Bytes::from(key.to_owned()), 0);
         }
         let mut rows = Rows::new(&self.job.table, self.import, self.progress.rows);
-        let mut fetched = 0;
+        let (mut fetched, mut checksum) = (0, Checksum::default());
         loop {
             let batch = rows.batch();
             let next = batch.next;
@@ -103,10 +106,16 @@ impl Work<'_> {
                 Next::Bytes => {
                     let bytes = self.fetch(object, fetched).await?;
                     fetched += bytes.len() as u64;
+                    checksum.update(&bytes);
                     rows.reader.feed(&bytes);
                 }
                 Next::Object => break,
             }
+        }
+        // A reader gives up in the middle of a file that is damaged.
+        let is_other = |listed: &String| fetched < object.bytes || *listed != checksum.finish();
+        if self.checksums.get(key).is_some_and(is_other) {
+            return Err(completeness::incomplete(key, "is not the file that the manifest lists"));
         }
         self.progress.bytes += rows.reader.text_bytes();
         // The first key behind this one.
