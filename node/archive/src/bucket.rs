@@ -24,10 +24,27 @@ pub trait Bucket: Send + Sync {
     fn get<'a>(&'a self, name: &'a str, range: Range<u64>) -> Pending<'a, Bytes>;
     /// All objects in a folder and in those below it, in order of their names. The empty name is the folder of all.
     fn list<'a>(&'a self, folder: &'a str) -> Pending<'a, Vec<Listed>>;
+    /// All objects whose names begin with this text, in order of their names. A store that can do so looks at no others.
+    fn list_prefix<'a>(&'a self, prefix: &'a str) -> Pending<'a, Vec<Listed>> {
+        Box::pin(list_by_folder(self, prefix))
+    }
     /// The folders right in a folder, each by its last part, in order.
     fn folders<'a>(&'a self, folder: &'a str) -> Pending<'a, Vec<String>>;
     /// Deletes an object, if there is one.
     fn delete<'a>(&'a self, name: &'a str) -> Pending<'a, ()>;
+}
+
+/// [`Bucket::list_prefix`] for a store that lists only whole folders.
+///
+/// # Errors
+/// If the store fails.
+pub async fn list_by_folder(
+    bucket: &(impl Bucket + ?Sized),
+    prefix: &str,
+) -> Result<Vec<Listed>, BucketError> {
+    let mut listed = bucket.list(crate::names::folder(prefix)).await?;
+    listed.retain(|it| it.name.starts_with(prefix));
+    Ok(listed)
 }
 
 /// An object in a listing.

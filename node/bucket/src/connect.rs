@@ -10,6 +10,7 @@ use std::time::Duration;
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
 use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
 use object_store::gcp::GoogleCloudStorageBuilder;
+use object_store::list::PaginatedListStore;
 use object_store::local::LocalFileSystem;
 use object_store::{Certificate, ClientOptions, RetryConfig};
 use stator_archive::BucketError;
@@ -25,9 +26,20 @@ const SILENCE: Duration = Duration::from_secs(30);
 const RETRIES: usize = 2;
 const RETRY_TIME: Duration = Duration::from_secs(5);
 
-type AnyStore = Box<dyn object_store::ObjectStore>;
+/// The ways in which one store is used.
+pub(crate) struct Clients {
+    pub(crate) objects: Box<dyn object_store::ObjectStore>,
+    /// Lists by any prefix. A folder cannot.
+    pub(crate) pages: Option<Box<dyn PaginatedListStore>>,
+}
 
-pub(crate) fn client(store: &ObjectStore) -> Result<AnyStore, BucketError> {
+impl Clients {
+    fn of(cloud: impl object_store::ObjectStore + PaginatedListStore + Clone) -> Self {
+        Self { objects: Box::new(cloud.clone()), pages: Some(Box::new(cloud)) }
+    }
+}
+
+pub(crate) fn clients(store: &ObjectStore) -> Result<Clients, BucketError> {
     store.endpoint.iter().try_for_each(|url| check_url("the endpoint", url))?;
     match store.uri.kind {
         StoreKind::S3 => s3(store),
@@ -37,7 +49,7 @@ pub(crate) fn client(store: &ObjectStore) -> Result<AnyStore, BucketError> {
     }
 }
 
-fn s3(store: &ObjectStore) -> Result<AnyStore, BucketError> {
+fn s3(store: &ObjectStore) -> Result<Clients, BucketError> {
     let mut builder = match has_credentials(store, "AWS_") {
         true => AmazonS3Builder::new(),
         false => AmazonS3Builder::from_env(),
@@ -55,7 +67,7 @@ fn s3(store: &ObjectStore) -> Result<AnyStore, BucketError> {
     // Not all servers have bulk deletes, or tags.
     let builder = builder.with_disable_bulk_delete(true).with_disable_tagging(true);
     let builder = builder.with_client_options(options(store)?).with_retry(retries());
-    Ok(Box::new(builder.with_bucket_name(&store.uri.bucket).build().map_err(failed)?))
+    Ok(Clients::of(builder.with_bucket_name(&store.uri.bucket).build().map_err(failed)?))
 }
 
 /// Asks the builder, because its values may come from the environment of the node.
@@ -76,7 +88,7 @@ fn check_s3(builder: &AmazonS3Builder) -> Result<(), BucketError> {
     }
 }
 
-fn google(store: &ObjectStore) -> Result<AnyStore, BucketError> {
+fn google(store: &ObjectStore) -> Result<Clients, BucketError> {
     let mut builder = match has_credentials(store, "GOOGLE_") {
         true => GoogleCloudStorageBuilder::new(),
         false => GoogleCloudStorageBuilder::from_env(),
@@ -92,10 +104,10 @@ fn google(store: &ObjectStore) -> Result<AnyStore, BucketError> {
         builder = builder.with_base_url(endpoint);
     }
     let builder = builder.with_client_options(options(store)?).with_retry(retries());
-    Ok(Box::new(builder.with_bucket_name(&store.uri.bucket).build().map_err(failed)?))
+    Ok(Clients::of(builder.with_bucket_name(&store.uri.bucket).build().map_err(failed)?))
 }
 
-fn azure(store: &ObjectStore) -> Result<AnyStore, BucketError> {
+fn azure(store: &ObjectStore) -> Result<Clients, BucketError> {
     // The name of the account is needed with the identity of a pod, too.
     let has_secret = credentials(store, "AZURE_").any(|(name, _)| name.ends_with("_key"));
     let mut builder = match has_secret {
@@ -110,7 +122,7 @@ fn azure(store: &ObjectStore) -> Result<AnyStore, BucketError> {
     }
     check_azure(&builder)?;
     let builder = builder.with_client_options(options(store)?).with_retry(retries());
-    Ok(Box::new(builder.with_container_name(&store.uri.bucket).build().map_err(failed)?))
+    Ok(Clients::of(builder.with_container_name(&store.uri.bucket).build().map_err(failed)?))
 }
 
 fn check_azure(builder: &MicrosoftAzureBuilder) -> Result<(), BucketError> {
@@ -127,7 +139,7 @@ fn check_azure(builder: &MicrosoftAzureBuilder) -> Result<(), BucketError> {
     }
 }
 
-fn folder(path: &str) -> Result<AnyStore, BucketError> {
+fn folder(path: &str) -> Result<Clients, BucketError> {
     match DirBuilder::new().mode(0o700).create(path) {
         Err(error) if error.kind() != ErrorKind::AlreadyExists => {
             return Err(BucketError::Failed(format!("folder {path} cannot be made: {error}")));
@@ -135,7 +147,8 @@ fn folder(path: &str) -> Result<AnyStore, BucketError> {
         Ok(()) | Err(_) => {}
     }
     let folder = LocalFileSystem::new_with_prefix(path).map_err(failed)?;
-    Ok(Box::new(folder.with_fsync(true).with_automatic_cleanup(true)))
+    let objects = Box::new(folder.with_fsync(true).with_automatic_cleanup(true));
+    Ok(Clients { objects, pages: None })
 }
 
 /// The credentials of one cloud, under the names that its builder knows.

@@ -12,11 +12,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::TryStreamExt;
+use object_store::list::{PaginatedListOptions, PaginatedListStore};
 use object_store::path::Path;
 use object_store::{ObjectMeta, ObjectStoreExt};
-use stator_archive::{Bucket, BucketError, Listed, Pending, Within};
+use stator_archive::{Bucket, BucketError, Listed, Pending, Within, list_by_folder};
 use stator_model::{ObjectStore, StoreKind, UnixMillis};
 
+use crate::connect::Clients;
 use crate::pace::Pace;
 
 /// Characters of a store's own words that an error repeats.
@@ -30,13 +32,14 @@ const SMALL_BYTES: usize = 2048;
 /// If the settings make no sense, or there is no such folder.
 pub fn connect(store: &ObjectStore) -> Result<Arc<dyn Bucket>, BucketError> {
     let reads_back = store.uri.kind == StoreKind::S3 && store.endpoint.is_some();
-    let client =
-        Client { store: connect::client(store)?, pace: Pace::new(store.limits), reads_back };
+    let Clients { objects, pages } = connect::clients(store)?;
+    let client = Client { store: objects, pages, pace: Pace::new(store.limits), reads_back };
     Ok(Within::folder(Arc::new(client), &store.uri.prefix))
 }
 
 struct Client {
     store: Box<dyn object_store::ObjectStore>,
+    pages: Option<Box<dyn PaginatedListStore>>,
     pace: Pace,
     /// Whether it is an S3 server other than that of AWS. With a full disk Garage 2.2 acknowledges objects that it has not stored.
     reads_back: bool,
@@ -86,16 +89,25 @@ impl Bucket for Client {
     }
 
     fn list<'a>(&'a self, folder: &'a str) -> Pending<'a, Vec<Listed>> {
-        let listed = |object: ObjectMeta| Listed {
-            name: object.location.into(),
-            bytes: object.size,
-            stored: UnixMillis(object.last_modified.timestamp_millis().try_into().unwrap_or(0)),
-        };
         Box::pin(async move {
-            let all = self.store.list(Some(&path(folder)?)).map_ok(listed).try_collect();
-            let mut all: Vec<Listed> = all.await.map_err(failed)?;
-            all.sort_by(|left, right| left.name.cmp(&right.name));
-            Ok(all)
+            let all = self.store.list(Some(&path(folder)?)).try_collect();
+            Ok(in_order(all.await.map_err(failed)?))
+        })
+    }
+
+    fn list_prefix<'a>(&'a self, prefix: &'a str) -> Pending<'a, Vec<Listed>> {
+        let Some(pages) = &self.pages else { return Box::pin(list_by_folder(self, prefix)) };
+        Box::pin(async move {
+            let (mut all, mut page_token) = (Vec::new(), None);
+            loop {
+                let options = PaginatedListOptions { page_token, ..Default::default() };
+                let page = pages.list_paginated(Some(prefix), options).await.map_err(failed)?;
+                all.extend(page.result.objects);
+                page_token = page.page_token.filter(|token| !token.is_empty());
+                if page_token.is_none() {
+                    return Ok(in_order(all));
+                }
+            }
         })
     }
 
@@ -118,6 +130,17 @@ impl Bucket for Client {
             }
         })
     }
+}
+
+fn in_order(objects: Vec<ObjectMeta>) -> Vec<Listed> {
+    let listed = |object: ObjectMeta| Listed {
+        name: object.location.into(),
+        bytes: object.size,
+        stored: UnixMillis(object.last_modified.timestamp_millis().try_into().unwrap_or(0)),
+    };
+    let mut all: Vec<_> = objects.into_iter().map(listed).collect();
+    all.sort_by(|left, right| left.name.cmp(&right.name));
+    all
 }
 
 /// Refuses `..`, and whatever else would lead out of a folder.

@@ -1,5 +1,6 @@
 //! What the archive relies on in a [`Bucket`]: the client of a folder keeps it, and so does the bucket in memory that other tests use.
 
+mod s3;
 mod settings;
 
 use std::sync::Arc;
@@ -33,6 +34,9 @@ async fn keeps_the_contract(bucket: &dyn Bucket) -> Result<(), BucketError> {
     assert_eq!(list("").await?, ["a/b/empty 0", "a/one 5", "ab/x 1"]);
     assert_eq!(list("a").await?, ["a/b/empty 0", "a/one 5"]);
     assert_eq!(list("none").await?, [""; 0]);
+    for (prefix, count) in [("", 3), ("a", 3), ("a/", 2), ("a/o", 1), ("a/x", 0)] {
+        assert_eq!(bucket.list_prefix(prefix).await?.len(), count, "{prefix}");
+    }
     assert_eq!(bucket.folders("").await?, ["a", "ab"]);
     assert_eq!(bucket.folders("a").await?, ["b"]);
 

@@ -40,7 +40,7 @@ pub(super) async fn run(
     let opened = place::open(here, &job.place).await?;
     let prefix = job.place.prefix.as_deref().unwrap_or_default();
     let is_first = noted.progress.parts == 0;
-    let listed = opened.bucket.list(job.place.folder()).await;
+    let listed = opened.bucket.list_prefix(prefix).await;
     let mut objects =
         listed.map_err(|error| if is_first { place::at_first(error) } else { error.into() })?;
     objects.retain(|it| it.name.starts_with(prefix) && !opened.is_archive(&it.name));

@@ -81,6 +81,9 @@ pub(super) fn at_first(error: BucketError) -> Stop {
         "File name too long",
     ]) {
         denied(words)
+    } else if says(&["contained empty path segment", "Error parsing Path"]) {
+        let message = format!("A key cannot be read: rename it, or use a longer prefix. {words}");
+        Stop::Ended(Ending::failed("S3NoSuchKey", message))
     } else {
         error.into()
     }

@@ -1,0 +1,57 @@
+//! Rules of S3 that the servers of other tests lack, played by a server that answers as it is scripted.
+
+#![expect(clippy::unwrap_used, reason = "a test is to fail at once")]
+
+use std::sync::Arc;
+
+use stator_archive::Bucket;
+use stator_model::ObjectStore;
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpListener;
+
+/// A client of a server that gets the head of each request in lower case, and returns a status and a body.
+async fn scripted(answer: fn(&str) -> (u16, String)) -> Arc<dyn Bucket> {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mut store = ObjectStore::new("default", "s3://bucket".parse().unwrap());
+    store.endpoint = Some(format!("http://{}", listener.local_addr().unwrap()));
+    let names = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"];
+    store.credentials.0.extend(names.map(|name| (name.to_owned(), "any".to_owned())));
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            let (mut stream, mut head) = (BufReader::new(stream), String::new());
+            while stream.read_line(&mut head).await.unwrap() > 2 {}
+            let head = head.to_lowercase();
+            let length = head.lines().find_map(|it| it.strip_prefix("content-length: "));
+            let mut body = vec![0; length.map_or(0, |it| it.parse().unwrap())];
+            stream.read_exact(&mut body).await.unwrap();
+            let (status, body) = answer(&head);
+            let headers = format!("connection: close\r\netag: 1\r\ncontent-length: {}", body.len());
+            let response = format!("HTTP/1.1 {status} -\r\n{headers}\r\n\r\n{body}");
+            stream.write_all(response.as_bytes()).await.unwrap();
+        }
+    });
+    stator_bucket::connect(&store).unwrap()
+}
+
+#[tokio::test]
+async fn a_prefix_is_listed_page_by_page_and_without_the_keys_beside_it() {
+    let bucket = scripted(|head| {
+        let (key, more) = match () {
+            () if !head.contains("prefix=orders") => ("logs//app.log", ""),
+            () if head.contains("continuation-token=next") => ("orders/2.csv", ""),
+            () => ("orders.csv", "<NextContinuationToken>next</NextContinuationToken>"),
+        };
+        let time = "<LastModified>2026-01-01T00:00:00Z</LastModified>";
+        let object = format!("<Contents><Key>{key}</Key><Size>1</Size>{time}</Contents>");
+        (200, format!("<ListBucketResult>{object}{more}</ListBucketResult>"))
+    })
+    .await;
+    let listed = bucket.list_prefix("orders").await.unwrap();
+    assert_eq!(
+        listed.iter().map(|it| &it.name).collect::<Vec<_>>(),
+        ["orders.csv", "orders/2.csv"]
+    );
+    // An import ends at these words.
+    let refusal = bucket.list_prefix("logs").await.unwrap_err().to_string();
+    assert!(refusal.contains("logs//app.log\" contained empty path segment"), "{refusal}");
+}
