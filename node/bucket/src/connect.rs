@@ -5,9 +5,10 @@
 use std::fs::DirBuilder;
 use std::io::ErrorKind;
 use std::os::unix::fs::DirBuilderExt;
+use std::sync::Arc;
 use std::time::Duration;
 
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
+use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, Checksum};
 use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
 use object_store::gcp::GoogleCloudStorageBuilder;
 use object_store::list::PaginatedListStore;
@@ -31,11 +32,17 @@ pub(crate) struct Clients {
     pub(crate) objects: Box<dyn object_store::ObjectStore>,
     /// Lists by any prefix. A folder cannot.
     pub(crate) pages: Option<Box<dyn PaginatedListStore>>,
+    /// Sends a checksum with each upload. Of S3 only.
+    pub(crate) with_checksums: Option<AmazonS3>,
 }
 
 impl Clients {
     fn of(cloud: impl object_store::ObjectStore + PaginatedListStore + Clone) -> Self {
-        Self { objects: Box::new(cloud.clone()), pages: Some(Box::new(cloud)) }
+        Self {
+            objects: Box::new(cloud.clone()),
+            pages: Some(Box::new(cloud)),
+            with_checksums: None,
+        }
     }
 }
 
@@ -67,7 +74,12 @@ fn s3(store: &ObjectStore) -> Result<Clients, BucketError> {
     // Not all servers have bulk deletes, or tags.
     let builder = builder.with_disable_bulk_delete(true).with_disable_tagging(true);
     let builder = builder.with_client_options(options(store)?).with_retry(retries());
-    Ok(Clients::of(builder.with_bucket_name(&store.uri.bucket).build().map_err(failed)?))
+    let builder = builder.with_bucket_name(&store.uri.bucket);
+    let plain = builder.clone().build().map_err(failed)?;
+    let builder = builder.with_credentials(Arc::clone(plain.credentials()));
+    let with_checksums =
+        builder.with_checksum_algorithm(Checksum::SHA256).build().map_err(failed)?;
+    Ok(Clients { with_checksums: Some(with_checksums), ..Clients::of(plain) })
 }
 
 /// Asks the builder, because its values may come from the environment of the node.
@@ -148,7 +160,7 @@ fn folder(path: &str) -> Result<Clients, BucketError> {
     }
     let folder = LocalFileSystem::new_with_prefix(path).map_err(failed)?;
     let objects = Box::new(folder.with_fsync(true).with_automatic_cleanup(true));
-    Ok(Clients { objects, pages: None })
+    Ok(Clients { objects, pages: None, with_checksums: None })
 }
 
 /// The credentials of one cloud, under the names that its builder knows.

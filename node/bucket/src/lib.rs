@@ -9,10 +9,11 @@ mod settings;
 
 use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use futures_util::TryStreamExt;
-use object_store::list::{PaginatedListOptions, PaginatedListStore};
+use object_store::list::PaginatedListOptions;
 use object_store::path::Path;
 use object_store::{ObjectMeta, ObjectStoreExt};
 use stator_archive::{Bucket, BucketError, Listed, Pending, Within, list_by_folder};
@@ -32,27 +33,46 @@ const SMALL_BYTES: usize = 2048;
 /// If the settings make no sense, or there is no such folder.
 pub fn connect(store: &ObjectStore) -> Result<Arc<dyn Bucket>, BucketError> {
     let reads_back = store.uri.kind == StoreKind::S3 && store.endpoint.is_some();
-    let Clients { objects, pages } = connect::clients(store)?;
-    let client = Client { store: objects, pages, pace: Pace::new(store.limits), reads_back };
+    let (clients, pace) = (connect::clients(store)?, Pace::new(store.limits));
+    let client = Client { clients, pace, reads_back, needs_checksums: AtomicBool::new(false) };
     Ok(Within::folder(Arc::new(client), &store.uri.prefix))
 }
 
 struct Client {
-    store: Box<dyn object_store::ObjectStore>,
-    pages: Option<Box<dyn PaginatedListStore>>,
+    clients: Clients,
     pace: Pace,
     /// Whether it is an S3 server other than that of AWS. With a full disk Garage 2.2 acknowledges objects that it has not stored.
     reads_back: bool,
+    /// Whether the server has asked for checksums, as one with Object Lock does. Not all servers accept them.
+    needs_checksums: AtomicBool,
 }
 
 impl Client {
+    async fn upload(&self, path: &Path, bytes: Bytes) -> Result<(), BucketError> {
+        let Clients { objects, with_checksums, .. } = &self.clients;
+        let asks_for_checksum =
+            |error: &BucketError| error.to_string().to_ascii_lowercase().contains("content-md5");
+        let plain = || objects.put(path, bytes.clone().into());
+        let Some(with_checksums) = with_checksums else {
+            return plain().await.map(drop).map_err(failed);
+        };
+        if !self.needs_checksums.load(Ordering::Relaxed) {
+            let outcome = plain().await.map(drop).map_err(failed);
+            if !outcome.as_ref().is_err_and(asks_for_checksum) {
+                return outcome;
+            }
+            self.needs_checksums.store(true, Ordering::Relaxed);
+        }
+        with_checksums.put(path, bytes.into()).await.map(drop).map_err(failed)
+    }
+
     /// Fails unless the store returns all of an object that was just put. One that breaks off is deleted: no reader could get past it.
     async fn read_back(&self, path: &Path) -> Result<(), BucketError> {
-        let found = self.store.get(path).await.map_err(failed)?;
+        let found = self.clients.objects.get(path).await.map_err(failed)?;
         let Err(error) = found.into_stream().try_for_each(async |_| Ok(())).await else {
             return Ok(());
         };
-        self.store.delete(path).await.map_err(failed)?;
+        self.clients.objects.delete(path).await.map_err(failed)?;
         let why = failed(error);
         Err(BucketError::Failed(format!(
             "it acknowledged {path}, and cannot return it; its disk may be full: {why}"
@@ -65,7 +85,7 @@ impl Bucket for Client {
         Box::pin(async move {
             let (path, length) = (path(name)?, bytes.len());
             self.pace.wait(length).await;
-            self.store.put(&path, bytes.into()).await.map_err(failed)?;
+            self.upload(&path, bytes).await?;
             if self.reads_back && length > SMALL_BYTES {
                 self.read_back(&path).await?;
             }
@@ -76,11 +96,11 @@ impl Bucket for Client {
     fn get<'a>(&'a self, name: &'a str, range: Range<u64>) -> Pending<'a, Bytes> {
         Box::pin(async move {
             let (path, start) = (path(name)?, range.start);
-            match self.store.get_range(&path, range).await {
+            match self.clients.objects.get_range(&path, range).await {
                 Ok(bytes) => Ok(bytes),
                 Err(object_store::Error::NotFound { .. }) => Err(BucketError::Missing),
                 // Stores refuse a range that begins behind the end, each in its own words.
-                Err(error) => match self.store.head(&path).await {
+                Err(error) => match self.clients.objects.head(&path).await {
                     Ok(object) if object.size <= start => Ok(Bytes::new()),
                     Ok(_) | Err(_) => Err(failed(error)),
                 },
@@ -90,13 +110,15 @@ impl Bucket for Client {
 
     fn list<'a>(&'a self, folder: &'a str) -> Pending<'a, Vec<Listed>> {
         Box::pin(async move {
-            let all = self.store.list(Some(&path(folder)?)).try_collect();
+            let all = self.clients.objects.list(Some(&path(folder)?)).try_collect();
             Ok(in_order(all.await.map_err(failed)?))
         })
     }
 
     fn list_prefix<'a>(&'a self, prefix: &'a str) -> Pending<'a, Vec<Listed>> {
-        let Some(pages) = &self.pages else { return Box::pin(list_by_folder(self, prefix)) };
+        let Some(pages) = &self.clients.pages else {
+            return Box::pin(list_by_folder(self, prefix));
+        };
         Box::pin(async move {
             let (mut all, mut page_token) = (Vec::new(), None);
             loop {
@@ -113,8 +135,12 @@ impl Bucket for Client {
 
     fn folders<'a>(&'a self, folder: &'a str) -> Pending<'a, Vec<String>> {
         Box::pin(async move {
-            let found =
-                self.store.list_with_delimiter(Some(&path(folder)?)).await.map_err(failed)?;
+            let found = self
+                .clients
+                .objects
+                .list_with_delimiter(Some(&path(folder)?))
+                .await
+                .map_err(failed)?;
             let last = found.common_prefixes.iter().filter_map(Path::filename);
             let mut folders: Vec<_> = last.map(str::to_owned).collect();
             folders.sort();
@@ -124,7 +150,7 @@ impl Bucket for Client {
 
     fn delete<'a>(&'a self, name: &'a str) -> Pending<'a, ()> {
         Box::pin(async move {
-            match self.store.delete(&path(name)?).await {
+            match self.clients.objects.delete(&path(name)?).await {
                 Ok(()) | Err(object_store::Error::NotFound { .. }) => Ok(()),
                 Err(error) => Err(failed(error)),
             }

@@ -55,3 +55,17 @@ async fn a_prefix_is_listed_page_by_page_and_without_the_keys_beside_it() {
     let refusal = bucket.list_prefix("logs").await.unwrap_err().to_string();
     assert!(refusal.contains("logs//app.log\" contained empty path segment"), "{refusal}");
 }
+
+#[tokio::test]
+async fn uploads_have_a_checksum_if_the_bucket_has_object_lock_and_only_then() {
+    let locked = scripted(|head| match head.contains("\r\nx-amz-checksum-sha256: ") {
+        true => (200, String::new()),
+        false => (400, "Content-MD5 OR x-amz-checksum- HTTP header is required".to_owned()),
+    });
+    let old = scripted(|head| (if head.contains("checksum") { 400 } else { 200 }, String::new()));
+    for bucket in [locked.await, old.await] {
+        for name in ["first", "second"] {
+            assert_eq!(bucket.put(name, "bytes".into()).await, Ok(()));
+        }
+    }
+}
