@@ -98,12 +98,10 @@ impl Archive {
         };
         if other.is_some_and(|other| other >= start.0) {
             // No start gets past this, so that the other one stops, too.
-            self.bucket
-                .put(&name, Draft::of(u32::MAX.to_be_bytes().to_vec().into()).finish(None))
-                .await?;
+            self.put_plain(&name, u32::MAX.to_be_bytes().to_vec().into()).await?;
             return Err(Error::Taken(name));
         }
-        Ok(self.bucket.put(&name, Draft::of(own).finish(None)).await?)
+        self.put_plain(&name, own).await
     }
 
     /// Says under which name this cluster knows the store.
@@ -111,8 +109,7 @@ impl Archive {
     /// # Errors
     /// If the store fails.
     pub async fn put_name(&self, store: &str) -> Result<(), Error> {
-        let name = format!("{}/stores/{store}", self.cluster);
-        Ok(self.bucket.put(&name, Draft::of(Bytes::new()).finish(None)).await?)
+        self.put_plain(&format!("{}/stores/{store}", self.cluster), Bytes::new()).await
     }
 
     /// All names under which it has written here.
@@ -130,7 +127,8 @@ impl Archive {
     /// If the store does not do one of these.
     pub async fn probe(&self, node: NodeId) -> Result<(), Error> {
         let name = format!("{}/nodes/{node}-probe-{}", self.cluster, self.unique());
-        self.put(&name, Draft::of(Bytes::new())).await?;
+        let probe = Draft::of(Bytes::new()).finish(self.sealing(&name).await?);
+        self.bucket.put_at_once(&name, probe).await?;
         let read = self.open(&name).await;
         self.bucket.delete(&name).await?;
         read.map(drop)
@@ -279,6 +277,11 @@ impl Archive {
         Ok(self.bucket.put(name, draft.finish(sealing)).await?)
     }
 
+    /// Stores a small object that is never encrypted, and that others wait for.
+    pub(crate) async fn put_plain(&self, name: &str, content: Bytes) -> Result<(), Error> {
+        Ok(self.bucket.put_at_once(name, Draft::of(content).finish(None)).await?)
+    }
+
     /// How the object of this name is encrypted, if it is.
     pub(crate) async fn sealing(&self, name: &str) -> Result<Option<(Seal, Cipher)>, Error> {
         let mut sealing = None;
@@ -300,7 +303,7 @@ impl Archive {
     async fn put_key(&self, name: &str, key: &[u8; 32]) -> Result<(), Error> {
         let (number, of_ring) = self.ring.last_key_value().ok_or(Error::NoKey(0))?;
         let wrapped = Wrapped::new(key, (*number, of_ring), &self.draw(), name);
-        Ok(self.bucket.put(name, Draft::of(wrapped.encode_to_vec().into()).finish(None)).await?)
+        self.put_plain(name, wrapped.encode_to_vec().into()).await
     }
 
     async fn wrapped(&self, name: &str) -> Result<Wrapped, Error> {

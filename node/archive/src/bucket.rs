@@ -20,6 +20,10 @@ pub type Pending<'a, T> = BoxFuture<'a, Result<T, BucketError>>;
 pub trait Bucket: Send + Sync {
     /// Stores an object for good, in the place of any other of its name.
     fn put<'a>(&'a self, name: &'a str, bytes: Bytes) -> Pending<'a, ()>;
+    /// The same for a small object that must not wait for the limits of uploads.
+    fn put_at_once<'a>(&'a self, name: &'a str, bytes: Bytes) -> Pending<'a, ()> {
+        self.put(name, bytes)
+    }
     /// These bytes of an object: fewer, or none, if it ends before.
     fn get<'a>(&'a self, name: &'a str, range: Range<u64>) -> Pending<'a, Bytes>;
     /// All objects in a folder and in those below it, in order of their names. The empty name is the folder of all.
@@ -93,6 +97,10 @@ impl Within {
 impl Bucket for Within {
     fn put<'a>(&'a self, name: &'a str, bytes: Bytes) -> Pending<'a, ()> {
         Box::pin(async move { self.bucket.put(&self.whole(name), bytes).await })
+    }
+
+    fn put_at_once<'a>(&'a self, name: &'a str, bytes: Bytes) -> Pending<'a, ()> {
+        Box::pin(async move { self.bucket.put_at_once(&self.whole(name), bytes).await })
     }
 
     fn get<'a>(&'a self, name: &'a str, range: Range<u64>) -> Pending<'a, Bytes> {

@@ -83,8 +83,14 @@ impl Client {
 impl Bucket for Client {
     fn put<'a>(&'a self, name: &'a str, bytes: Bytes) -> Pending<'a, ()> {
         Box::pin(async move {
+            self.pace.wait(bytes.len()).await;
+            self.put_at_once(name, bytes).await
+        })
+    }
+
+    fn put_at_once<'a>(&'a self, name: &'a str, bytes: Bytes) -> Pending<'a, ()> {
+        Box::pin(async move {
             let (path, length) = (path(name)?, bytes.len());
-            self.pace.wait(length).await;
             self.upload(&path, bytes).await?;
             if self.reads_back && length > SMALL_BYTES {
                 self.read_back(&path).await?;

@@ -79,3 +79,17 @@ fn a_folder_is_made_only_if_the_one_above_it_is_there() {
     let error = connect(&root, "not/mounted").err().unwrap().to_string();
     assert!(error.contains("not/mounted cannot be made"), "{error}");
 }
+
+#[tokio::test]
+async fn a_small_object_can_pass_the_uploads_that_wait_for_the_limit() {
+    let root = TempDir::new().unwrap();
+    let uri = format!("file://{}", root.path().display());
+    let mut store = ObjectStore::new("default", uri.parse().unwrap());
+    store.limits.bytes_per_second = 1;
+    let bucket = Within::folder(stator_bucket::connect(&store).unwrap(), "prefix");
+    tokio::select! {
+        biased;
+        _ = bucket.put("pack", vec![0; 60].into()) => panic!("the limit does not hold"),
+        probe = bucket.put_at_once("probe", "x".into()) => probe.unwrap(),
+    }
+}
