@@ -126,7 +126,7 @@ impl Archive {
     /// # Errors
     /// If the store does not do one of these.
     pub async fn probe(&self, node: NodeId) -> Result<(), Error> {
-        let name = format!("{}/nodes/{node}-probe-{}", self.cluster, self.unique());
+        let name = format!("{}/nodes/{node}{}{}", self.cluster, names::PROBE, self.unique());
         let probe = Draft::of(Bytes::new()).finish(self.sealing(&name).await?);
         self.bucket.put_at_once(&name, probe).await?;
         let read = self.open(&name).await;

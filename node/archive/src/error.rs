@@ -45,6 +45,12 @@ pub enum Error {
          Give the copy another prefix, then delete object {0}"
     )]
     Taken(String),
+    /// The folder of the cluster belongs to another forming of it, as this object shows.
+    #[error(
+        "ArchiveTaken: another cluster with the same id has written this archive, as {0} shows. This one can restore from it, and \
+         writes and deletes nothing there: give the store another prefix, or form the cluster with another id"
+    )]
+    Foreign(String),
     /// Changes cannot be sorted on the node's disk.
     #[error("a temporary file cannot be used: {0}")]
     Scratch(String),
@@ -91,6 +97,7 @@ impl Error {
             | Self::Newer { .. }
             | Self::NoKey(_)
             | Self::Taken(_)
+            | Self::Foreign(_)
             | Self::Scratch(_)
             | Self::Unrestorable { .. } => None,
         }

@@ -30,6 +30,7 @@ mod keys;
 mod log;
 mod names;
 mod object;
+mod ownership;
 mod plan;
 mod record;
 mod retention;
@@ -43,6 +44,7 @@ pub use bucket::{Bucket, BucketError, Listed, MemoryBucket, Pending, Within, lis
 pub use check::Findings;
 pub use error::{Error, Span};
 pub use log::Pack;
+pub use ownership::{Forming, Ownership};
 pub use plan::Plan;
 pub use record::Change;
 pub use retention::{GRACE_MILLIS, Needs};

@@ -1,6 +1,7 @@
 //! The names of objects. They are in buckets, and never change.
 //!
 //! ```text
+//! CLUSTER/formings/NODE                                   empty: the folder belongs to the cluster that this node founded
 //! CLUSTER/nodes/NODE                                      the process that writes as this node
 //! CLUSTER/stores/NAME                                     empty: the cluster knows this place as the store of that name
 //! CLUSTER/keys/KEY                                        a data key, encrypted under a key of the ring
@@ -14,6 +15,9 @@
 //! Timestamps, and the hashes at which a range starts and ends, have 16 hexadecimal digits: a reader picks objects by their names.
 
 use stator_model::{ArchivedTable, KeyRange, Timestamp};
+
+/// What the object of a probe has in its name, after the node.
+pub(crate) const PROBE: &str = "-probe-";
 
 pub(crate) fn table(table: &ArchivedTable) -> String {
     format!("{}/tables/{}/{}", table.cluster, table.name, table.id)

@@ -5,5 +5,6 @@ mod format;
 mod instants;
 mod keys;
 mod late;
+mod ownership;
 mod table;
 mod years;

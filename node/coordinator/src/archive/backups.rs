@@ -179,8 +179,8 @@ async fn finish(here: &impl Environment, backup: &Backup, at: Timestamp) -> Resu
         }
         Err(error) => return Err(error.into()),
     };
+    target.claim(here).await?;
     if backup.store != DEFAULT_STORE {
-        target.claim(here).await?;
         copy(&source, plan, &target, &table, at).await?;
     }
     let state = BackupState::Available(Until::At(at));

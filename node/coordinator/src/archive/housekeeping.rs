@@ -30,7 +30,7 @@ pub(super) async fn run(here: &impl Environment) {
         let declared = stores(here);
         for new in declared.iter().filter(|it| it.keys.0.len() > 1 && !rotated.contains(it)) {
             if let Ok(store) = store(here, &new.name) {
-                report(here, &new.name, store.archive.rotate_keys().await);
+                report(here, &new.name, rotate_keys(here, &store).await);
             }
         }
         rotated = declared;
@@ -39,6 +39,13 @@ pub(super) async fn run(here: &impl Environment) {
             keep_house(here).await;
         }
         here.sleep(LOOK_EVERY).await;
+    }
+}
+
+async fn rotate_keys(here: &impl Environment, store: &Store) -> Result<(), Error> {
+    match store.is_foreign(here).await? {
+        true => Ok(()),
+        false => store.archive.rotate_keys().await,
     }
 }
 
@@ -62,10 +69,13 @@ pub async fn keep_house(here: &impl Environment) {
 async fn keep_store(here: &impl Environment, store: &Store) -> Result<(), Error> {
     let (archive, cluster) = (&store.archive, store.archive.cluster());
     let (names, records) = (archive.table_names(cluster).await?, archive.backups(cluster).await?);
-    if names.is_empty()
-        && records.is_empty()
-        && here.view(|it| it.catalog.tables().all(|it| it.archiving.is_none()))
-    {
+    let is_used = here.view(|picture| {
+        let (catalog, name) = (&picture.catalog, &store.declared.name);
+        name == DEFAULT_STORE && catalog.tables().any(|it| it.archiving.is_some())
+            || catalog.backups().any(|it| it.store == *name)
+    });
+    // A store may be declared only to restore from it.
+    if !is_used && (names.is_empty() && records.is_empty() || store.is_foreign(here).await?) {
         return Ok(());
     }
     store.claim(here).await?;

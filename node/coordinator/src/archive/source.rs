@@ -288,7 +288,11 @@ async fn of_backup(
         until,
         backup.id.created,
     );
-    source.restore.backup = Some(backup.id);
+    // The catalog looks for each backup with the id of its cluster. One of an earlier forming is not there.
+    let is_known = here.view(|picture| picture.catalog.backup(backup.id).is_some());
+    let is_of_earlier =
+        cluster == store.archive.cluster() && !is_known && store.is_foreign(here).await?;
+    source.restore.backup = (!is_of_earlier).then_some(backup.id);
     source.checked(here, store).await
 }
 
@@ -337,7 +341,8 @@ pub async fn lost(here: &impl Environment, name: &str) -> Result<Option<Source>,
     let store = store(here, DEFAULT_STORE)?;
     let clusters = clusters_with(&store, name).await?;
     // This cluster had the table, and its owner has deleted it.
-    if clusters.is_empty() || clusters.contains(&store.archive.cluster()) {
+    let is_deleted = clusters.contains(&store.archive.cluster()) && !store.is_foreign(here).await?;
+    if clusters.is_empty() || is_deleted {
         return Ok(None);
     }
     match store.declared.recover_from {

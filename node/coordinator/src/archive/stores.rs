@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use stator_archive::{Archive, BucketError, Error};
+use stator_archive::{Archive, BucketError, Error, Forming, Ownership};
 use stator_model::{DEFAULT_STORE, HashSecret, ObjectStore};
 
 use super::state::lock;
@@ -78,24 +78,60 @@ pub fn stores(here: &impl Environment) -> Vec<Arc<ObjectStore>> {
     all
 }
 
-/// Whether this node can write, read and delete in a store.
+/// Whether this node can and may list, write, read and delete in a store.
 ///
 /// # Errors
 /// Why not, in words.
 pub async fn probe(here: &impl Environment, name: &str) -> Result<(), String> {
     let store = store(here, name).map_err(|error| error.to_string())?;
+    store.ownership(here).await.map_err(|error| error.to_string())?;
     store.archive.probe(here.id()).await.map_err(|error| error.to_string())
 }
 
+/// This forming of the cluster, as the catalog here has it.
+fn forming(here: &impl Environment) -> Forming {
+    here.view(|picture| {
+        let catalog = &picture.catalog;
+        let tables = catalog.tables().chain(catalog.backups().map(|backup| &backup.table));
+        Forming {
+            founder: catalog.meta().map(|meta| meta.node).unwrap_or_default(),
+            nodes: catalog.nodes().map(|node| node.id).collect(),
+            tables: tables.map(|table| (table.name.clone(), table.id)).collect(),
+        }
+    })
+}
+
 impl Store {
-    /// Makes sure that no copy of this node writes here, unless it did a moment ago. To be called before anything is written or deleted.
+    /// Whether this forming of the cluster may write in its folder here. Writes nothing.
+    ///
+    /// # Errors
+    /// [`Error::Foreign`] if it must not.
+    pub(crate) async fn ownership(&self, here: &impl Environment) -> Result<Ownership, Error> {
+        self.archive.ownership(&forming(here)).await
+    }
+
+    /// Whether the folder with the id of this cluster is that of another forming.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub(crate) async fn is_foreign(&self, here: &impl Environment) -> Result<bool, Error> {
+        match self.ownership(here).await {
+            Err(Error::Foreign(_)) => Ok(true),
+            found => found.map(|_| false),
+        }
+    }
+
+    /// Makes sure that neither another forming of the cluster nor a copy of this node writes here, unless it did a moment ago.
+    ///
+    /// IMPORTANT: before anything is written or deleted.
     pub(super) async fn claim(&self, here: &impl Environment) -> Result<(), Error> {
         let now = here.now();
         let claimed = *lock(&self.claimed);
-        if claimed.is_none() {
-            self.archive.put_name(&self.declared.name).await?;
-        }
         if claimed.is_none_or(|at| now >= at + CLAIM_EVERY) {
+            self.archive.own(&forming(here)).await?;
+            if claimed.is_none() {
+                self.archive.put_name(&self.declared.name).await?;
+            }
             let process = here.shared().archives.process.get_or_init(|| here.secret());
             self.archive.claim(here.id(), here.start(), process).await?;
             *lock(&self.claimed) = Some(now);

@@ -98,6 +98,7 @@ impl From<Error> for Stop {
             | Error::Newer { .. }
             | Error::NoKey(_)
             | Error::Taken(_)
+            | Error::Foreign(_)
             | Error::Scratch(_) => Self::Problem(error.to_string()),
         }
     }
