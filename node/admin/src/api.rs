@@ -64,7 +64,7 @@ pub use backup::{
     ARCHIVE_LEVEL, Backup, BackupStatus, Backups, Behind, NewBackup, Period, Recovery,
     RestoreSource, RestoredState, Restoring,
 };
-pub use check::{CheckArchive, CheckPosition, Checked};
+pub use check::{CheckArchive, CheckPosition, Checked, Promise};
 pub use command::{Cancel, Command, Lead, Move, Prefer, RaiseLevel, Remove, SetState, Split};
 pub use id::{Id, IdError, Named};
 pub use object_store::{

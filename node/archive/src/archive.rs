@@ -12,7 +12,7 @@ use stator_model::{ArchivedTable, BackupId, ClusterId, DescriptionVersion, NodeI
 use crate::keys::{Cipher, Wrapped, derive};
 use crate::object::{Draft, Head, Object, Seal, head_bytes};
 use crate::record::Record;
-use crate::{Bucket, Error, Listed, Scratch, names};
+use crate::{Bucket, Error, Listed, Scratch, Verifier, names};
 
 /// Bytes that are asked for first: most directories are shorter, and so are the packs of a quiet table.
 const FIRST_BYTES: usize = 16 << 10;
@@ -51,7 +51,9 @@ pub struct Archive {
     /// Data keys that are known to be in the bucket, by the names of their objects.
     keys: Mutex<BTreeMap<String, [u8; 32]>>,
     /// Objects that were found damaged or missing. Plans do without them.
-    unreadable: Mutex<BTreeMap<String, Error>>,
+    unreadable: Arc<Mutex<BTreeMap<String, Error>>>,
+    /// Whether plans make sure that the parts of a base can be read, and not only that they are listed.
+    pub(crate) opens_parts: bool,
 }
 
 impl Archive {
@@ -63,7 +65,22 @@ impl Archive {
         (sizes, scratch): (Sizes, Scratch),
     ) -> Self {
         let (drawn, keys, unreadable) = Default::default();
-        Self { bucket, cluster, ring, seed, drawn, sizes, scratch, keys, unreadable }
+        let opens_parts = false;
+        Self { bucket, cluster, ring, seed, drawn, sizes, scratch, keys, unreadable, opens_parts }
+    }
+
+    /// One that has nothing but the bucket and the ring, as a new process.
+    pub fn verifier(&self) -> Verifier {
+        let (bucket, scratch) = (Arc::clone(&self.bucket), Arc::clone(&self.scratch));
+        // A verifier writes nothing, so it needs no seed.
+        let new =
+            Self::new(bucket, self.cluster, (self.ring.clone(), [0; 32]), (self.sizes, scratch));
+        Verifier(Self { opens_parts: true, ..new })
+    }
+
+    /// The same, but it knows and notes which objects were found damaged here.
+    pub(crate) fn verifier_with_findings(&self) -> Verifier {
+        Verifier(Self { unreadable: Arc::clone(&self.unreadable), ..self.verifier().0 })
     }
 
     /// The bucket.
@@ -286,8 +303,7 @@ impl Archive {
     pub(crate) async fn sealing(&self, name: &str) -> Result<Option<(Seal, Cipher)>, Error> {
         let mut sealing = None;
         if !self.ring.is_empty() {
-            let key = derive(&self.seed, b"the data key");
-            let id = *derive(&self.seed, b"its id").first_chunk().expect("it has 32 bytes");
+            let (id, key) = self.own_key();
             let stored_as = key_name(name, &id);
             // IMPORTANT: before anything that needs it.
             if !lock(&self.keys).contains_key(&stored_as) {
@@ -298,6 +314,28 @@ impl Archive {
             sealing = Some((Seal { key: id, salt }, Cipher::new(&key, &salt, name)));
         }
         Ok(sealing)
+    }
+
+    /// The id and the secret of the data key that encrypts what is written here.
+    fn own_key(&self) -> ([u8; 16], [u8; 32]) {
+        let id = *derive(&self.seed, b"its id").first_chunk().expect("it has 32 bytes");
+        (id, derive(&self.seed, b"the data key"))
+    }
+
+    /// Stores the data key of this writer again if the bucket has lost it. That also rescues what it has encrypted so far.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn keep_key(&self) -> Result<(), Error> {
+        let (id, key) = self.own_key();
+        let name = key_name(&self.cluster.to_string(), &id);
+        if !lock(&self.keys).contains_key(&name) {
+            return Ok(());
+        }
+        match self.verifier().0.data_key(&name).await {
+            Err(error) if error.unreadable().is_some() => self.put_key(&name, &key).await,
+            found => found.map(drop),
+        }
     }
 
     async fn put_key(&self, name: &str, key: &[u8; 32]) -> Result<(), Error> {

@@ -143,7 +143,15 @@ impl Archive {
             true => self.avoided(&name),
             false => Some(Error::Missing(name)),
         };
-        Ok(parts.filter_map(problem).collect())
+        let unreadable: Vec<_> = parts.filter_map(problem).collect();
+        if !self.opens_parts || !unreadable.is_empty() {
+            return Ok(unreadable);
+        }
+        // A rule that moves objects to another tier takes the oldest part first.
+        match self.open(&names::part(&base.folder, 0)).await {
+            Err(error) if error.unreadable().is_some() => Ok(vec![error]),
+            opened => opened.map(|_| Vec::new()),
+        }
     }
 
     async fn check_parts(&self, base: &Base) -> Result<(), Error> {

@@ -68,6 +68,9 @@ pub enum BucketError {
     /// There is no such object.
     #[error("there is no such object")]
     Missing,
+    /// The object is in a tier that cannot be read at once, such as Glacier.
+    #[error("the object is in an archive tier")]
+    Cold,
     /// Anything else, in words.
     #[error("{0}")]
     Failed(String),

@@ -74,6 +74,11 @@ pub struct Span {
 }
 
 impl Span {
+    /// Whether it has all instants of another.
+    pub fn covers(self, other: Self) -> bool {
+        self.from <= other.from && other.to <= self.to
+    }
+
     /// Its first and its last second; `None` if no second begins in it.
     pub fn seconds(self) -> Option<(UnixMillis, UnixMillis)> {
         Some((self.from.first_second(), self.to.last_second())).filter(|(from, to)| from <= to)
@@ -85,6 +90,10 @@ impl Error {
     pub(crate) fn of_bucket(object: &str, error: BucketError) -> Self {
         match error {
             BucketError::Missing => Self::Missing(object.to_owned()),
+            BucketError::Cold => Self::Damaged {
+                object: object.to_owned(),
+                problem: "a lifecycle rule has moved it to an archive tier, from which it must be brought back",
+            },
             BucketError::Failed(why) => Self::Store(why),
         }
     }

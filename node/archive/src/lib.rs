@@ -36,6 +36,7 @@ mod record;
 mod retention;
 mod roll_up;
 mod sort;
+mod verify;
 mod walk;
 
 pub use archive::{Archive, Sizes};
@@ -49,4 +50,5 @@ pub use plan::Plan;
 pub use record::Change;
 pub use retention::{GRACE_MILLIS, Needs};
 pub use sort::{Scratch, ScratchFile, in_memory};
+pub use verify::{Promises, Verdict, Verifier};
 pub use walk::{NetChanges, Walk};

@@ -69,12 +69,10 @@ impl Archive {
         range: &KeyRange,
         until: Until,
     ) -> Result<Plan, Error> {
-        let mut survey = Survey::new(self, table, range.clone()).await?;
-        let (pieces, is_all) = survey.pieces(until, Prefer::Nearest).await?;
-        if is_all && (until != Until::End || pieces.iter().all(|piece| survey.ends_with(piece))) {
-            return Ok(Plan { pieces });
+        match Survey::new(self, table, range.clone()).await?.plan(until).await? {
+            Some(plan) => Ok(plan),
+            None => Err(self.unrestorable(table).await),
         }
-        Err(self.unrestorable(table).await)
     }
 
     /// The error for an instant that a table's archive does not have.
@@ -93,15 +91,7 @@ impl Archive {
     /// If the store fails, or a key is missing.
     pub async fn spans(&self, table: &ArchivedTable) -> Result<(Vec<Span>, Vec<Error>), Error> {
         let mut survey = Survey::new(self, table, KeyRange::ALL).await?;
-        survey.log.read(self, Timestamp::ZERO, END).await?;
-        let mut bases = Vec::new();
-        for base in survey.bases.clone() {
-            if survey.has_all_parts(&base).await? {
-                bases.push(base);
-            }
-        }
-        let bases: Vec<_> = bases.iter().map(|base| &base.extent).collect();
-        Ok((cover::spans(&bases, &survey.log.within(&KeyRange::ALL).1), survey.unreadable()))
+        Ok((survey.spans().await?, survey.unreadable()))
     }
 }
 
@@ -132,6 +122,26 @@ impl<'a> Survey<'a> {
             }
         }
         Ok(Self { archive, range, bases, log, is_whole: BTreeMap::new(), unreadable })
+    }
+
+    /// What the range needs at an instant; `None` if the archive does not have all of that.
+    pub(crate) async fn plan(&mut self, until: Until) -> Result<Option<Plan>, Error> {
+        let (pieces, is_all) = self.pieces(until, Prefer::Nearest).await?;
+        let is_last = until != Until::End || pieces.iter().all(|piece| self.ends_with(piece));
+        Ok((is_all && is_last).then_some(Plan { pieces }))
+    }
+
+    /// The instants at which all keys can be restored.
+    pub(crate) async fn spans(&mut self) -> Result<Vec<Span>, Error> {
+        self.log.read(self.archive, Timestamp::ZERO, END).await?;
+        let mut bases = Vec::new();
+        for base in self.bases.clone() {
+            if self.has_all_parts(&base).await? {
+                bases.push(base);
+            }
+        }
+        let bases: Vec<_> = bases.iter().map(|base| &base.extent).collect();
+        Ok(cover::spans(&bases, &self.log.within(&KeyRange::ALL).1))
     }
 
     /// The objects that were found damaged or missing so far.

@@ -26,6 +26,8 @@ use crate::pace::Pace;
 const WORDS: usize = 600;
 /// Objects up to this size are not read back. Garage keeps them with their names, and an encrypted data key must never be deleted.
 const SMALL_BYTES: usize = 2048;
+/// The codes with which S3 and Azure refuse an object in an archive tier.
+const COLD: [&str; 2] = ["InvalidObjectState", "BlobArchived"];
 
 /// The place in a store that its URI names. Sends no request; a folder is made if the one above it is there.
 ///
@@ -105,6 +107,9 @@ impl Bucket for Client {
             match self.clients.objects.get_range(&path, range).await {
                 Ok(bytes) => Ok(bytes),
                 Err(object_store::Error::NotFound { .. }) => Err(BucketError::Missing),
+                Err(error) if COLD.iter().any(|code| error.to_string().contains(code)) => {
+                    Err(BucketError::Cold)
+                }
                 // Stores refuse a range that begins behind the end, each in its own words.
                 Err(error) => match self.clients.objects.head(&path).await {
                     Ok(object) if object.size <= start => Ok(Bytes::new()),

@@ -17,6 +17,7 @@ mod housekeeping;
 mod load;
 mod packs;
 mod period;
+mod promises;
 mod restore;
 mod source;
 mod state;
@@ -34,6 +35,7 @@ use stator_replica::Published;
 pub use self::housekeeping::{keep_house, needs};
 pub use self::load::load;
 pub(crate) use self::period::period;
+pub(crate) use self::promises::{promised_tables, promises};
 pub use self::restore::Report;
 pub use self::source::{Source, Unrestorable, Wanted, find, lost};
 pub use self::state::Archives;
@@ -64,7 +66,7 @@ impl ArchiveSettings {
     };
 }
 
-/// Something that a node does for as long as it leads. There is one task for each.
+/// Something that a node does, most of it for as long as it leads. There is one task for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Work {
     /// Uploads the partitions of a table that are led here.
@@ -75,6 +77,8 @@ pub enum Work {
     Backup(BackupId),
     /// Keeps all stores in order.
     Housekeeping,
+    /// Stores the data keys of this node again if a bucket loses them.
+    Keys,
 }
 
 /// All that a node has to do now.
@@ -94,6 +98,9 @@ pub fn to_do(picture: &Published) -> Vec<Work> {
         work.extend(picture.catalog.backups_under_way().map(|backup| Work::Backup(backup.id)));
         work.push(Work::Housekeeping);
     }
+    if picture.catalog.object_stores().any(|store| !store.keys.0.is_empty()) {
+        work.push(Work::Keys);
+    }
     work
 }
 
@@ -108,6 +115,7 @@ pub async fn run(here: &impl Environment, work: Work) {
         Work::Restore(partition) => restore::run(here, partition).await,
         Work::Backup(id) => backups::complete(here, id).await,
         Work::Housekeeping => housekeeping::run(here).await,
+        Work::Keys => stores::keep_keys(here).await,
     }
 }
 

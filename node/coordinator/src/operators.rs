@@ -27,6 +27,7 @@ mod answer;
 mod archive;
 pub mod backups;
 mod catalog;
+pub mod check;
 mod first_items;
 mod order;
 pub mod regions;

@@ -195,7 +195,10 @@ pub enum Purpose {
 impl Purpose {
     /// Whether it goes on when the world is at rest.
     pub const fn is_endless(self) -> bool {
-        matches!(self, Self::Feed(..) | Self::Archive(Work::Upload(_) | Work::Housekeeping))
+        matches!(
+            self,
+            Self::Feed(..) | Self::Archive(Work::Upload(_) | Work::Housekeeping | Work::Keys)
+        )
     }
 }
 

@@ -45,4 +45,17 @@ pub struct Checked {
     pub unreadable: Vec<String>,
     /// Once the table is done: the times in which each second can be restored.
     pub restorable: Vec<Period>,
+    /// Then also: the backups of the table that the cluster has in this store, and its window of recovery.
+    #[serde(default)]
+    pub promises: Vec<Promise>,
+}
+
+/// A backup or a window of recovery, compared with the bucket.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Promise {
+    /// The id of the backup; `null` for the window.
+    pub backup: Option<String>,
+    /// Why it cannot be restored; `null` if it can.
+    pub problem: Option<String>,
 }

@@ -1,6 +1,6 @@
 //! Objects that are damaged or missing are named, and never give wrong items.
 
-use stator_archive::{Bucket, Error};
+use stator_archive::{Bucket, Error, Promises};
 use stator_model::{KeyRange, NodeId, StartNumber, Timestamp, Until};
 
 use crate::table::{Items, Table, done, open, seeds};
@@ -44,9 +44,11 @@ fn a_check_names_each_damaged_object_and_what_can_still_be_restored() {
         // Object by object.
         let (mut after, mut unreadable) = (String::new(), Vec::new());
         let spans = loop {
-            let findings = done(table.archive.check(&table.name, &after, || false)).unwrap();
+            let findings =
+                done(table.archive.check(&table.name, &Promises::default(), &after, || false))
+                    .unwrap();
             unreadable.extend(findings.unreadable);
-            let Some(next) = findings.next else { break findings.spans };
+            let Some(next) = findings.next else { break findings.verdict.spans };
             after = next;
         };
         assert!(
@@ -77,9 +79,10 @@ fn another_base_serves_in_the_place_of_one_that_lacks_a_part() {
     let [first, second] = parts.as_slice() else { panic!("{parts:?}") };
     done(table.bucket.delete(first)).unwrap();
     table.assert_restores(table.highest, 1);
-    let findings = done(table.archive.check(&table.name, "", || true)).unwrap();
+    let findings =
+        done(table.archive.check(&table.name, &Promises::default(), "", || true)).unwrap();
     assert_eq!(
-        (findings.unreadable, findings.spans.len()),
+        (findings.unreadable, findings.verdict.spans.len()),
         (vec![Error::Missing(first.clone())], 1)
     );
     done(table.bucket.delete(second)).unwrap();

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use bytes::Bytes;
-use stator_archive::{Bucket, Error};
+use stator_archive::{Bucket, Error, Promises};
 use stator_model::{KeyRange, Until};
 
 use crate::table::{HOUR, Table, done, open};
@@ -40,10 +40,11 @@ fn an_archive_of_format_1_is_read() {
         table.replace(name, (0..hex.len()).step_by(2).map(byte).collect());
     }
     table.archive = open(&table.bucket, &[1], 2);
-    let findings = done(table.archive.check(&table.name, "", || true)).unwrap();
-    assert_eq!((findings.unreadable, findings.spans.len()), (Vec::new(), 1));
+    let findings =
+        done(table.archive.check(&table.name, &Promises::default(), "", || true)).unwrap();
+    assert_eq!((findings.unreadable, findings.verdict.spans.len()), (Vec::new(), 1));
     assert_eq!(table.restored(&KeyRange::ALL, Until::End), Ok(end));
-    table.assert_restores(findings.spans[0].from, 1);
+    table.assert_restores(findings.verdict.spans[0].from, 1);
 }
 
 #[test]

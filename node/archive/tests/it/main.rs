@@ -7,4 +7,5 @@ mod keys;
 mod late;
 mod ownership;
 mod table;
+mod verify;
 mod years;

@@ -2,10 +2,11 @@
 
 #![expect(clippy::unwrap_used, reason = "a test is to fail at once")]
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use stator_archive::Bucket;
-use stator_model::ObjectStore;
+use stator_archive::{Archive, Bucket, BucketError, Forming, Sizes, in_memory};
+use stator_model::{ClusterId, NodeId, ObjectStore};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 
@@ -68,4 +69,33 @@ async fn uploads_have_a_checksum_if_the_bucket_has_object_lock_and_only_then() {
             assert_eq!(bucket.put(name, "bytes".into()).await, Ok(()));
         }
     }
+}
+
+#[tokio::test]
+async fn an_object_in_an_archive_tier_is_not_taken_for_a_failure_that_passes() {
+    let bucket = scripted(|head| {
+        let code = if head.contains("/cold ") { "InvalidObjectState" } else { "AccessDenied" };
+        (403, format!("<Error><Code>{code}</Code></Error>"))
+    })
+    .await;
+    assert_eq!(bucket.get("cold", 0..1).await, Err(BucketError::Cold));
+    assert!(matches!(bucket.get("denied", 0..1).await, Err(BucketError::Failed(_))));
+}
+
+#[tokio::test]
+async fn a_folder_is_marked_in_a_missing_bucket_if_the_server_makes_that_with_its_first_object() {
+    const NO_BUCKET: &str = "<Error><Code>NoSuchBucket</Code></Error>";
+    let forming =
+        Forming { founder: NodeId::new(1), nodes: BTreeSet::new(), tables: BTreeSet::new() };
+    let own = async |bucket| {
+        let (cluster, keys) = (ClusterId([1; 16]), (BTreeMap::new(), [0; 32]));
+        Archive::new(bucket, cluster, keys, (Sizes::SERVER, in_memory())).own(&forming).await
+    };
+    let makes = scripted(|head| match head.starts_with("put ") {
+        true => (200, String::new()),
+        false => (404, NO_BUCKET.to_owned()),
+    });
+    assert_eq!(own(makes.await).await, Ok(()));
+    let refusal = own(scripted(|_| (404, NO_BUCKET.to_owned())).await).await.unwrap_err();
+    assert!(refusal.to_string().contains("NoSuchBucket"), "{refusal}");
 }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stator_archive::{Error, Plan};
+use stator_archive::Error;
 use stator_catalog::{ArchiveCommand, Command, NewBackup, Outcome, Refusal, encode_backup};
 use stator_model::{
     ArchivedTable, Backup, BackupId, BackupKind, BackupState, DEFAULT_STORE, KeyRange, PartitionId,
@@ -167,21 +167,20 @@ async fn finish(here: &impl Environment, backup: &Backup, at: Timestamp) -> Resu
     let table = ArchivedTable::of(source.archive.cluster(), &backup.table);
     // No write follows the deletion of a table: what lies in a gap is the same after it.
     let at = if backup.kind == BackupKind::System { at.max(all.opened) } else { at };
-    let plan = match source.archive.plan(&table, &KeyRange::ALL, Until::At(at)).await {
-        Ok(plan) => plan,
+    match verify(&source, &table, at).await {
+        Ok(()) => {}
         // Whether the instant is in a gap shows once all partitions have come beyond that.
         Err(Error::Unrestorable { .. }) if !all.has_own_bases || all.until < at.max(all.opened) => {
             ask_all(here, &ask.wanting(at.max(all.opened))).await;
             return Err(Delay::Busy);
         }
-        Err(lack @ Error::Unrestorable { .. }) => {
-            return repair(here, backup, &source, at, lack).await;
-        }
+        Err(lack @ Error::Unrestorable { .. }) => return repair(here, backup, at, lack).await,
         Err(error) => return Err(error.into()),
-    };
+    }
     target.claim(here).await?;
     if backup.store != DEFAULT_STORE {
-        copy(&source, plan, &target, &table, at).await?;
+        copy(&source, &target, &table, at).await?;
+        verify(&target, &table, at).await?;
     }
     let state = BackupState::Available(Until::At(at));
     let record = encode_backup(&Backup { state: state.clone(), ..backup.clone() });
@@ -189,18 +188,23 @@ async fn finish(here: &impl Environment, backup: &Backup, at: Timestamp) -> Resu
     advance(here, backup.id, state, None).await
 }
 
+/// Whether a new process could restore a table at an instant from a store.
+async fn verify(store: &Store, table: &ArchivedTable, at: Timestamp) -> Result<(), Error> {
+    store.archive.keep_key().await?;
+    store.archive.verifier().verify_instant(table, &KeyRange::ALL, Until::At(at)).await
+}
+
 /// The archive lacks what the partitions have uploaded. New bases help if the log since the instant is whole; else the backup fails.
 async fn repair(
     here: &impl Environment,
     backup: &Backup,
-    source: &Store,
     at: Timestamp,
     lack: Error,
 ) -> Result<(), Delay> {
-    let table = ArchivedTable::of(source.archive.cluster(), &backup.table);
     ask_all(here, &Ask::about(&backup.table).doubted()).await;
-    let (spans, _) = source.archive.spans(&table).await?;
-    if spans.last().is_none_or(|last| last.from <= at) {
+    let is_in_gap = matches!(&lack, Error::Unrestorable { spans, .. }
+        if spans.last().is_some_and(|last| last.from > at));
+    if !is_in_gap {
         return Err(lack.into());
     }
     let state = match backup.kind {
@@ -213,11 +217,11 @@ async fn repair(
 /// Writes a table at an instant into another store, as one base that needs no log.
 async fn copy(
     source: &Store,
-    plan: Plan,
     target: &Store,
     table: &ArchivedTable,
     at: Timestamp,
 ) -> Result<(), Error> {
+    let plan = source.archive.plan(table, &KeyRange::ALL, Until::At(at)).await?;
     let (mut walk, mut base) =
         (source.archive.walk(plan), target.archive.base(table, Bytes::new()));
     while let Some(items) = walk.next().await? {

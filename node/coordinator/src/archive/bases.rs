@@ -73,14 +73,16 @@ async fn renew_if_due(
         if *checked == doubts {
             return Ok(());
         }
-        match store.archive.plan(&archived, &handle.range(), Until::At(progress.until)).await {
+        store.archive.keep_key().await?;
+        let (verifier, end) = (store.archive.verifier(), Until::At(progress.until));
+        match verifier.verify_instant(&archived, &handle.range(), end).await {
             Err(lack @ Error::Unrestorable { .. }) => {
                 here.note(Noted::ArchiveDamaged {
                     table: table.name.clone(),
                     why: lack.to_string(),
                 });
             }
-            found => return found.map(|_| *checked = doubts),
+            found => return found.map(|()| *checked = doubts),
         }
     }
     let _turn = here.shared().archives.base.acquire().await;

@@ -9,7 +9,7 @@ use stator_archive::{Archive, BucketError, Error, Forming, Ownership};
 use stator_model::{DEFAULT_STORE, HashSecret, ObjectStore};
 
 use super::state::lock;
-use crate::Environment;
+use crate::{Environment, Noted};
 
 /// How often a node makes sure that no other writes under its ids.
 const CLAIM_EVERY: Duration = Duration::from_secs(60);
@@ -86,6 +86,21 @@ pub async fn probe(here: &impl Environment, name: &str) -> Result<(), String> {
     let store = store(here, name).map_err(|error| error.to_string())?;
     store.ownership(here).await.map_err(|error| error.to_string())?;
     store.archive.probe(here.id()).await.map_err(|error| error.to_string())
+}
+
+/// Looks for the data keys of this node in their stores, for ever. One that a bucket has lost is only in memory, and would go with
+/// the crash for which the backups were made. A node that has stopped to upload must look, too.
+pub(super) async fn keep_keys(here: &impl Environment) {
+    loop {
+        here.sleep(CLAIM_EVERY.min(here.settings().archive.housekeeping_every)).await;
+        for declared in stores(here) {
+            let Ok(store) = store(here, &declared.name) else { continue };
+            if let Err(error) = store.archive.keep_key().await {
+                let (about, why) = (store.declared.name.clone(), error.to_string());
+                here.note(Noted::HousekeepingFailed { about, why });
+            }
+        }
+    }
 }
 
 /// This forming of the cluster, as the catalog here has it.

@@ -1,14 +1,11 @@
-//! Object stores for operators: whether they work, and the check of what is in them. Any node answers, within the time of a request.
+//! Object stores for operators: how they are declared, and whether they work. Any node answers, within the time of a request.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use stator_admin::api::{
-    self, CheckArchive, CheckPosition, Checked, DeclareStore, Failure, Period, Reason, Stores,
-};
-use stator_archive::Error;
+use stator_admin::api::{self, DeclareStore, Failure, Reason, Stores};
 use stator_catalog::ArchiveCommand;
-use stator_model::{ArchivedTable, ClusterId, ObjectStore, StoreKind};
+use stator_model::{ClusterId, ObjectStore, StoreKind};
 
 use super::archive::invalid;
 use super::{CATCH_UP_TIME, unavailable};
@@ -18,8 +15,6 @@ use crate::{Environment, within};
 
 /// How long a request of an operator waits for a store.
 const STORE_TIME: Duration = Duration::from_secs(7);
-/// For how long a step of a check begins to read further objects, and how long it may take.
-const STEP_TIMES: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(18));
 
 /// All stores, each just probed.
 ///
@@ -106,63 +101,6 @@ pub(super) async fn put(
     Ok(ArchiveCommand::PutStore(Arc::new(new)))
 }
 
-/// Takes one step of a check.
-///
-/// # Errors
-/// If the store cannot be read. The same step may be taken again.
-pub async fn check(
-    here: &impl Environment,
-    name: &str,
-    step: &CheckArchive,
-) -> Result<Checked, Failure> {
-    let store = open(here, name)?;
-    let cluster = step.cluster.as_deref().map(cluster).transpose()?;
-    let (cluster, end) = (cluster.unwrap_or(store.archive.cluster()), here.now() + STEP_TIMES.0);
-    let read = async {
-        let Some((table, after)) = next_table(&store, cluster, step).await? else {
-            return Ok(Checked::default());
-        };
-        let found = store.archive.check(&table, after, || here.now() < end).await?;
-        let seconds = found.spans.iter().filter_map(|span| span.seconds());
-        let table_id = table.id.to_string();
-        Ok::<_, Error>(Checked {
-            position: Some(CheckPosition { table: table.name, table_id, object: found.next }),
-            objects: found.objects,
-            bytes: found.bytes,
-            unreadable: found.unreadable.iter().map(Error::to_string).collect(),
-            restorable: seconds.map(|(from, to)| Period { from: from.0, to: to.0 }).collect(),
-        })
-    };
-    within(here, STEP_TIMES.1, read).await.ok_or_else(|| silent(STEP_TIMES.1))?.map_err(failing)
-}
-
-/// The table with which a check goes on, and the object after which it does. Tables are in order of their names, then of their ids.
-async fn next_table<'a>(
-    store: &Store,
-    cluster: ClusterId,
-    CheckArchive { table, after, .. }: &'a CheckArchive,
-) -> Result<Option<(ArchivedTable, &'a str)>, Error> {
-    let mut names = store.archive.table_names(cluster).await?;
-    names.retain(|name| table.as_ref().is_none_or(|wanted| name == wanted));
-    names.retain(|name| after.as_ref().is_none_or(|after| *name >= after.table));
-    names.sort();
-    for name in names {
-        let mut tables = store.archive.tables(cluster, &name).await?;
-        tables.sort_by_key(|table| table.id.to_string());
-        for table in tables {
-            let id = table.id.to_string();
-            match after.as_ref().filter(|after| after.table == name && after.table_id >= id) {
-                None => return Ok(Some((table, ""))),
-                Some(CheckPosition { table_id, object: Some(object), .. }) if *table_id == id => {
-                    return Ok(Some((table, object)));
-                }
-                Some(_) => {}
-            }
-        }
-    }
-    Ok(None)
-}
-
 pub(super) fn open(here: &impl Environment, name: &str) -> Result<Arc<Store>, Failure> {
     archive::store(here, name).map_err(failing)
 }
@@ -179,7 +117,7 @@ pub(super) async fn in_time<T: Send>(
     within(here, STORE_TIME, work).await.unwrap_or_else(|| Err(silent(STORE_TIME)))
 }
 
-fn silent(time: Duration) -> Failure {
+pub(super) fn silent(time: Duration) -> Failure {
     failing(format!("the object store does not answer within {} seconds", time.as_secs()))
 }
 

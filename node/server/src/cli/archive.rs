@@ -96,7 +96,8 @@ pub enum RestoreCommand {
 pub enum ArchiveCommand {
     /// Read all objects back, and show which are damaged or missing, and what can be restored
     ///
-    /// It changes nothing. The exit code is 1 if an object is damaged or missing.
+    /// It changes nothing. The exit code is 1 if an object is damaged or missing, or if a backup or a window of recovery
+    /// cannot be restored.
     Check {
         /// The table [default: all, also deleted ones]
         table: Option<String>,

@@ -4,8 +4,8 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 
 use stator_admin::api::{
-    Backup, Behind, CheckArchive, CheckPosition, Checked, NewBackup, Period, Recovery, Restoring,
-    Table,
+    Backup, Behind, CheckArchive, CheckPosition, Checked, NewBackup, Period, Promise, Recovery,
+    Restoring, Table,
 };
 use stator_model::UnixMillis;
 
@@ -66,6 +66,7 @@ impl Console {
             } else {
                 let done = std::mem::take(&mut sum);
                 is_damaged |= !done.unreadable.is_empty();
+                is_damaged |= done.promises.iter().any(|it| it.problem.is_some());
                 self.show(&done, || findings(&position, &done));
             }
             step.after = Some(position);
@@ -78,16 +79,24 @@ impl Console {
 }
 
 fn findings(CheckPosition { table, table_id, .. }: &CheckPosition, found: &Checked) -> String {
-    let Checked { objects, bytes, unreadable, restorable, .. } = found;
+    let Checked { objects, bytes, unreadable, restorable, promises, .. } = found;
     let head = format!(
         "{table} ({table_id}): {objects} objects, {bytes} bytes, {} damaged or missing",
         unreadable.len()
     );
     let times = restorable.iter().map(|it| format!("can be restored {}", period(*it)));
-    let none = restorable.is_empty().then(|| "no second can be restored".to_owned());
-    let lines: Vec<_> =
-        [head].into_iter().chain(unreadable.clone()).chain(times).chain(none).collect();
-    lines.join("\n  ")
+    let none = restorable.is_empty() && promises.is_empty();
+    let none = none.then(|| "no second can be restored".to_owned());
+    let lines = [head].into_iter().chain(unreadable.clone()).chain(times).chain(none);
+    lines.chain(promises.iter().map(promise)).collect::<Vec<_>>().join("\n  ")
+}
+
+fn promise(Promise { backup, problem }: &Promise) -> String {
+    let what = backup.as_ref().map_or("its window of recovery".into(), |id| format!("backup {id}"));
+    match problem {
+        Some(why) => format!("{what} CANNOT be restored: {why}"),
+        None => format!("{what} can be restored"),
+    }
 }
 
 fn backups(backups: &[Backup]) -> String {

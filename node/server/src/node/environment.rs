@@ -216,7 +216,7 @@ impl Environment for Node {
                 tracing::warn!(
                     about,
                     why,
-                    "the archive cannot be kept in order: it is tried again in an hour"
+                    "the archive cannot be kept in order: it is tried again within an hour"
                 );
             }
             Noted::RestoreFailed { table, why, is_first } => {

@@ -5,7 +5,7 @@ use axum::extract::{Path, RawQuery, Request, State};
 use axum::response::Response;
 use axum::routing::{get, post};
 use stator_admin::api::{Failure, NewBackup};
-use stator_coordinator::operators::{ArchiveOrder, Order, backups, stores};
+use stator_coordinator::operators::{ArchiveOrder, Order, backups, check, stores};
 
 use super::{
     BODY_BYTES, Done, NodeLink, TABLE_BYTES, after, answer, bad, have_done, node, read,
@@ -16,7 +16,7 @@ pub(super) fn router() -> Router<NodeLink> {
     Router::new()
         .route("/v1/object-stores", get(all_stores))
         .route("/v1/object-stores/{name}", get(store).put(put_store).delete(delete_store))
-        .route("/v1/object-stores/{name}/check", post(check))
+        .route("/v1/object-stores/{name}/check", post(check_step))
         .route("/v1/object-stores/{name}/backups/{backup}", get(backups_named))
         .route("/v1/backups", get(all_backups).post(create_backup))
         .route("/v1/backups/{id}", get(backup).delete(delete_backup))
@@ -53,14 +53,14 @@ async fn delete_store(
     answer(without_body(&link, request, ArchiveOrder::DeleteStore(name)).await)
 }
 
-async fn check(
+async fn check_step(
     State(link): State<NodeLink>,
     Path(name): Path<String>,
     request: Request,
 ) -> Response {
     let step = async {
         let step = read(request, BODY_BYTES).await?;
-        stores::check(&*node(&link)?, &name, &step).await
+        check::step(&*node(&link)?, &name, &step).await
     };
     answer(step.await)
 }
