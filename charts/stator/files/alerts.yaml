@@ -83,7 +83,10 @@ groups:
         kubectl describe tables,objectstores --namespace {{ $labels.namespace }}
       runbook_url: https://github.com/stator-db/stator/blob/main/docs/backups-on-kubernetes.md#what-conditions-mean
   - alert: StatorArchiveGap
-    expr: sum by (namespace) (increase(stator_archive_gaps_total[1h])) > 0
+    # increase() misses a gap that a new process counts before its first scrape.
+    expr: >-
+      sum by (namespace) (increase(stator_archive_gaps_total[1h])) > 0
+      or time() - max by (namespace) (stator_archive_last_gap_timestamp_seconds) < 3600
     labels: {severity: critical}
     annotations:
       summary: A table in {{ $labels.namespace }} has a gap in its archive
@@ -101,6 +104,36 @@ groups:
         Nodes retry them. The message of the store and the logs of the nodes have the error:
         kubectl get objectstores --namespace {{ $labels.namespace }} --output wide
       runbook_url: https://github.com/stator-db/stator/blob/main/docs/backups-on-kubernetes.md#what-conditions-mean
+  - alert: StatorArchiveUnchecked
+    # There is one round in an hour, so this takes two in a row.
+    expr: time() - max by (namespace) (stator_archive_last_housekeeping_failure_timestamp_seconds) < 4500
+    for: 90m
+    labels: {severity: warning}
+    annotations:
+      summary: The nodes in {{ $labels.namespace }} cannot check an object store, or keep it in order
+      description: >-
+        Damage would not be noticed, and old objects stay. Their logs say why:
+        kubectl logs --namespace {{ $labels.namespace }} --selector app.kubernetes.io/component=node
+      runbook_url: https://github.com/stator-db/stator/blob/main/docs/backups.md#damage
+  - alert: StatorBackupDamaged
+    expr: max by (namespace, table) (stator_backups_damaged) > 0
+    labels: {severity: critical}
+    annotations:
+      summary: A backup of {{ $labels.table }} in {{ $labels.namespace }} cannot be restored
+      description: >-
+        The bucket has lost objects that it needs. Bring them back, or delete the backup and make another:
+        kubectl get backups --namespace {{ $labels.namespace }} --output wide
+      runbook_url: https://github.com/stator-db/stator/blob/main/docs/backups.md#damage
+  - alert: StatorBackupOld
+    # A weekly schedule has a day to finish.
+    expr: time() - max by (namespace, table) (stator_backup_newest_timestamp_seconds) > 8 * 86400
+    labels: {severity: warning}
+    annotations:
+      summary: The table {{ $labels.table }} in {{ $labels.namespace }} has no good backup of the last eight days
+      description: >-
+        It has no point-in-time recovery either. Enable that, or look at its schedule:
+        kubectl get backupschedules,backups --namespace {{ $labels.namespace }} --output wide
+      runbook_url: https://github.com/stator-db/stator/blob/main/docs/backups-on-kubernetes.md#take-backups
   - alert: StatorRegionUnreachable
     expr: min by (namespace, region) (stator_region_reached) == 0
     for: 5m

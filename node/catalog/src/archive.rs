@@ -39,6 +39,8 @@ pub enum ArchiveCommand {
         /// How much its table holds, if that was counted.
         size: Option<TableSize>,
     },
+    /// Why a check could not restore a backup that is complete; `None`: it could.
+    NoteDamage(BackupId, Option<String>),
     /// Forget a backup, whatever its state. That of a deleted table only once it has expired.
     DeleteBackup(BackupId),
     /// A partition of a table that is restored has all its items.

@@ -41,8 +41,10 @@ impl FeatureLevel {
 
     /// Access keys may have policies and expire, there are roles, and tables may have resource policies.
     pub const POLICIES: Self = Self(11);
+    /// Backups may be noted as damaged, and the archive has an inventory of its cluster.
+    pub const VERIFIED_BACKUPS: Self = Self(12);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
-    pub const NEXT: Self = Self(12);
+    pub const NEXT: Self = Self(13);
 
     /// The level with this number.
     pub const fn new(raw: u32) -> Self {
@@ -72,7 +74,7 @@ impl FeatureRange {
     /// What this build can read and write.
     pub const SUPPORTED: Self = Self {
         min: FeatureLevel::ONE_NODE,
-        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::POLICIES },
+        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::VERIFIED_BACKUPS },
     };
 
     /// From `min` to `max`; `None` if there is no level in it.

@@ -3,6 +3,7 @@
 //! | work | done by | module |
 //! |---|---|---|
 //! | packs of changes, and bases | the leaders of a table's partitions | `packs`, `bases` |
+//! | whether the store has what is promised | the leader of the catalog | `promises`, `losses` |
 //! | how far all of them are | any node, which asks them | `status` |
 //! | backups, roll-up, retention, new keys | the leader of the catalog | [`backups`], `housekeeping` |
 //! | whether an instant can be restored | the node that makes the new table | `source` |
@@ -15,6 +16,7 @@ pub mod backups;
 mod bases;
 mod housekeeping;
 mod load;
+mod losses;
 mod packs;
 mod period;
 mod promises;

@@ -9,7 +9,8 @@ use bytes::Bytes;
 use futures_util::future::{Either, select};
 use stator_archive::{Bucket, BucketError, Scratch};
 use stator_model::{
-    NodeId, ObjectStore, PartitionId, Phase, RemoteCluster, StartNumber, Timestamp, UnixMillis,
+    BackupId, NodeId, ObjectStore, PartitionId, Phase, RemoteCluster, StartNumber, Timestamp,
+    UnixMillis,
 };
 use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
@@ -276,6 +277,15 @@ pub enum Noted {
         /// The name of the table.
         table: String,
         /// What is missing, and what can be restored.
+        why: String,
+    },
+    /// A backup that was available cannot be restored.
+    BackupDamaged {
+        /// The name of its table.
+        table: String,
+        /// The backup.
+        id: BackupId,
+        /// What is missing.
         why: String,
     },
     /// A store could not be kept in order. It is tried again the next time.

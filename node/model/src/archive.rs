@@ -187,6 +187,8 @@ pub struct Backup {
     pub state: BackupState,
     /// When it goes by itself, if ever.
     pub expires: Option<UnixMillis>,
+    /// Why the last check could not restore it, though it is complete. Its objects are kept, for the missing ones may come back.
+    pub damage: Option<String>,
 }
 
 /// How much a table holds.

@@ -101,7 +101,7 @@ pub struct Config {
     /// How far global indexes may be behind.
     #[serde(default)]
     pub global_indexes: GlobalIndexes,
-    /// How often background work is done: each from `1s` to `10m`. Shorter intervals suit tests, and cost more CPU.
+    /// How often background work is done: each from `1s` to `10m`, unless it says otherwise. Shorter intervals suit tests, and cost more CPU.
     #[serde(default)]
     pub intervals: Intervals,
     /// The AWS region to answer as: `us-east-1`, if absent.

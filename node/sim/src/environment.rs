@@ -403,6 +403,8 @@ impl Environment for Surroundings {
             Noted::Misunderstood { from, what, error } => {
                 inner.traces.strange = Some(format!("{what} of {from} is not understood: {error}"));
             }
+            // The bucket of the simulator loses nothing.
+            Noted::BackupDamaged { .. } => inner.traces.strange = Some(format!("{what:?}")),
             Noted::Expired => inner.traces.about.expired += 1,
             Noted::AttemptCancelled => inner.traces.about.abandoned += 1,
             Noted::ChangesOutdated(until) => inner.traces.outdated = Some(until),

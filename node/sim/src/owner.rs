@@ -99,7 +99,7 @@ impl Wish {
                     let _ = propose(here, Command::CreateTable(new.into())).await;
                 }
             }
-            Self::Housekeeping => archive::keep_house(here).await,
+            Self::Housekeeping => _ = archive::keep_house(here).await,
             Self::LatePuts(puts) => {
                 for put in puts {
                     let _ = archive::load(here, vec![put]).await;

@@ -127,6 +127,8 @@ pub enum BackupPhase {
     Creating,
     /// It can be restored.
     Available,
+    /// The last check found that it cannot. It is available again when its objects are.
+    Damaged,
     /// It never will be.
     Failed,
     /// It has expired, or was deleted without its object.

@@ -59,6 +59,8 @@ pub enum Reason {
     BackupExpired,
     /// The backup does not exist any more.
     BackupGone,
+    /// The bucket has lost objects that the backup needs.
+    BackupDamaged,
     /// There is no table to back up or to replicate yet.
     WaitingForTable,
     /// The schedule makes backups.

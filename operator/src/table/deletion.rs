@@ -113,7 +113,7 @@ pub(super) fn waits_for(backup: &Backup) -> Option<Verdict> {
             let text = format!("the table is deleted once the Backup {name} is available{why}");
             Some(Verdict::reconciling(Reason::BackingUp, text))
         }
-        Some(BackupPhase::Failed | BackupPhase::Deleted) => {
+        Some(BackupPhase::Damaged | BackupPhase::Failed | BackupPhase::Deleted) => {
             let text = format!(
                 "the table stays, because the Backup {name} cannot be restored{why}: delete that to retry, or change deletionPolicy"
             );

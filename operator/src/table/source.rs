@@ -60,17 +60,20 @@ fn of_backup(name: &str, backup: Option<&Backup>) -> Result<RestoreSource, Verdi
     let status = backup.status.clone().unwrap_or_default();
     let why = status.conditions.first().map(|it| format!(": {}", it.message)).unwrap_or_default();
     match (status.backup_status, status.backup_id.zip(status.table_name)) {
-        (Some(BackupPhase::Available), Some((id, table))) => Ok(RestoreSource {
-            table,
-            cluster: status.cluster,
-            object_store: Some(backup.spec.settings.store().to_owned()),
-            state: RestoredState::Backup(id),
-        }),
+        // The nodes look at the bucket, which may have been repaired since the last check.
+        (Some(BackupPhase::Available | BackupPhase::Damaged), Some((id, table))) => {
+            Ok(RestoreSource {
+                table,
+                cluster: status.cluster,
+                object_store: Some(backup.spec.settings.store().to_owned()),
+                state: RestoredState::Backup(id),
+            })
+        }
         (Some(BackupPhase::Failed | BackupPhase::Deleted), _) => {
             let text = format!("the Backup {name} cannot be restored{why}");
             Err(Verdict::stalled(Reason::Unrestorable, text))
         }
-        (Some(BackupPhase::Creating | BackupPhase::Available) | None, _) => {
+        (Some(BackupPhase::Creating | BackupPhase::Available | BackupPhase::Damaged) | None, _) => {
             Err(waits(format!("waits for the Backup {name}{why}")))
         }
     }

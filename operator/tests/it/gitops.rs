@@ -75,6 +75,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::BackupFound
         | Reason::BackupExpired
         | Reason::BackupGone
+        | Reason::BackupDamaged
         | Reason::ClockSkew
         | Reason::SettingsDiffer
         | Reason::CreationFailed

@@ -37,7 +37,7 @@ pub struct Backup {
     pub object: Option<String>,
     /// How far it is.
     pub status: BackupStatus,
-    /// Why it has failed.
+    /// Why it has failed, or is damaged.
     pub failure: Option<String>,
     /// When it was begun.
     pub created: u64,
@@ -57,6 +57,8 @@ pub enum BackupStatus {
     Creating,
     /// It can be restored.
     Available,
+    /// The last check found that it cannot. It is available again when its objects are.
+    Damaged,
     /// It never will be.
     Failed,
 }
@@ -67,6 +69,7 @@ impl BackupStatus {
         match self {
             Self::Creating => "CREATING",
             Self::Available => "AVAILABLE",
+            Self::Damaged => "DAMAGED",
             Self::Failed => "FAILED",
         }
     }

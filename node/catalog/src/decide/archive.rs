@@ -39,6 +39,7 @@ impl Catalog {
             ArchiveCommand::AdvanceBackup { id, state, size } => {
                 self.advance_backup(*id, state, *size, now)
             }
+            ArchiveCommand::NoteDamage(id, damage) => self.note_damage(*id, damage.clone()),
             ArchiveCommand::DeleteBackup(id) => self.delete_backup(*id, now),
             ArchiveCommand::Restored(partition) => self.restored(*partition),
             ArchiveCommand::Imported(table) => self.imported(*table),
@@ -115,8 +116,17 @@ impl Catalog {
         }
         let NewBackup { name, kind, store, expires, size, tag, .. } = new.clone();
         let (id, state) = (self.free_id(now, tag.max(1)), BackupState::Begun);
-        let backup =
-            Backup { id, name, kind, store, table: Arc::clone(table), size, state, expires };
+        let backup = Backup {
+            id,
+            name,
+            kind,
+            store,
+            table: Arc::clone(table),
+            size,
+            state,
+            expires,
+            damage: None,
+        };
         let backup = Arc::new(backup);
         Ok(self.with_backup(Change::PutBackup(Arc::clone(&backup)), backup, now))
     }
@@ -143,6 +153,15 @@ impl Catalog {
         let (state, size) = (state.clone(), size.unwrap_or(known.size));
         let backup = Arc::new(Backup { state, size, ..Backup::clone(known) });
         Ok(self.with_backup(Change::PutBackup(Arc::clone(&backup)), backup, now))
+    }
+
+    fn note_damage(&self, id: BackupId, damage: Option<String>) -> Result<Decision, Refusal> {
+        self.check_level(true, FeatureLevel::VERIFIED_BACKUPS)?;
+        let known = self.backup(id).ok_or(ArchiveRefusal::BackupNotFound(id))?;
+        if !matches!(known.state, BackupState::Available(_)) {
+            return Err(ArchiveRefusal::BackupNotAvailable(id).into());
+        }
+        Ok(set(vec![Change::PutBackup(Arc::new(Backup { damage, ..Backup::clone(known) }))]))
     }
 
     fn delete_backup(&self, id: BackupId, now: UnixMillis) -> Result<Decision, Refusal> {
@@ -211,6 +230,7 @@ impl Catalog {
             size: TableSize::default(),
             state: BackupState::Begun,
             expires: Some(UnixMillis(now.0 + u64::from(RecoveryDays::MOST.get()) * DAY_MILLIS)),
+            damage: None,
         })
     }
 

@@ -35,6 +35,9 @@ struct Record {
     failure: String,
     #[prost(uint64, optional, tag = "8")]
     expires: Option<u64>,
+    /// From [`FeatureLevel::VERIFIED_BACKUPS`] on.
+    #[prost(string, optional, tag = "9")]
+    damage: Option<String>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -100,6 +103,7 @@ pub fn encode_backup(backup: &Backup) -> Bytes {
         until: until.map(|at| at.bits()),
         failure: failure.to_owned(),
         expires: backup.expires.map(|at| at.0),
+        damage: backup.damage.clone(),
     };
     seal(VERSION, &record)
 }
@@ -124,7 +128,8 @@ pub fn decode_backup(id: BackupId, value: &[u8]) -> Result<Backup, Error> {
         Some(object) => BackupKind::Object(object),
     };
     let (table, expires) = (Arc::new(table), record.expires.map(UnixMillis));
-    Ok(Backup { id, name: record.name, kind, store: record.store, table, size, state, expires })
+    let Record { name, store, damage, .. } = record;
+    Ok(Backup { id, name, kind, store, table, size, state, expires, damage })
 }
 
 fn message<M: prost::Message + Default>(value: &[u8]) -> Result<M, Error> {

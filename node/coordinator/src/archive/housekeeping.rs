@@ -1,25 +1,23 @@
 //! What the leader of the catalog does now and then: deletes backups that have expired, rotates keys, rolls the log up, deletes what
-//! nothing needs, and has leaders make new bases where the archive has lost something. It touches the objects of its own cluster only.
+//! nothing needs, and looks for [losses](super::losses). It touches the objects of its own cluster only.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use stator_archive::{Error, GRACE_MILLIS, Needs};
-use stator_catalog::{ArchiveCommand, Catalog, Command, encode_backup};
+use stator_catalog::{ArchiveCommand, Catalog, Command};
 use stator_model::{
-    ArchivedTable, Backup, BackupKind, BackupState, DEFAULT_STORE, KeyRange, ObjectStore,
-    PartitionId, UnixMillis, Until,
+    ArchivedTable, Backup, BackupKind, BackupState, DEFAULT_STORE, ObjectStore, PartitionId,
+    UnixMillis,
 };
 
-use super::status::{Ask, ask_all};
-use super::{Store, agreed, leads, store, stores};
+use super::{Store, agreed, leads, losses, store, stores};
 use crate::tables::{catch_up, propose};
 use crate::{DEADLINE, Environment, Noted};
 
 /// How often it is looked whether a store has new keys.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
-/// A new leader waits for this part of the time between two rounds.
+/// A new leader waits for this part of the time between two rounds, and so does one that has found a new loss.
 const FIRST_AFTER: u32 = 6;
 
 /// Keeps house as long as the catalog is led here.
@@ -35,10 +33,10 @@ pub(super) async fn run(here: &impl Environment) {
         }
         rotated = declared;
         if here.now() >= due {
-            due = here.now() + every;
-            keep_house(here).await;
+            let began = here.now();
+            due = began + if keep_house(here).await { every / FIRST_AFTER } else { every };
         }
-        here.sleep(LOOK_EVERY).await;
+        here.sleep(LOOK_EVERY.min(every)).await;
     }
 }
 
@@ -49,8 +47,8 @@ async fn rotate_keys(here: &impl Environment, store: &Store) -> Result<(), Error
     }
 }
 
-/// One round of it.
-pub async fn keep_house(here: &impl Environment) {
+/// One round of it. Returns whether it has found a new loss.
+pub async fn keep_house(here: &impl Environment) -> bool {
     let now = agreed(here);
     let has_expired = |backup: &&Arc<Backup>| backup.expires.is_some_and(|at| at <= now);
     let expired: Vec<_> = here
@@ -59,11 +57,15 @@ pub async fn keep_house(here: &impl Environment) {
         // One that is being restored goes the next time.
         let _ = propose(here, Command::Archive(ArchiveCommand::DeleteBackup(id))).await;
     }
+    let mut has_lost = false;
     for declared in stores(here) {
         if let Ok(store) = store(here, &declared.name) {
             report(here, &declared.name, keep_store(here, &store).await);
+            let found = losses::look(here, &store).await;
+            report(here, &declared.name, found.map(|is_new| has_lost |= is_new));
         }
     }
+    has_lost
 }
 
 async fn keep_store(here: &impl Environment, store: &Store) -> Result<(), Error> {
@@ -100,20 +102,11 @@ async fn keep_store(here: &impl Environment, store: &Store) -> Result<(), Error>
         }
     }
     let Some(catalog) = current(here).await else { return Ok(()) };
-    let records: BTreeSet<_> = records.into_iter().collect();
     let is_gone = |id: &&stator_model::BackupId| {
         catalog.backup(**id).is_none() && id.created.0 + GRACE_MILLIS <= agreed(here).0
     };
     for id in records.iter().filter(is_gone) {
         archive.delete_backup(*id).await?;
-    }
-    for backup in catalog.backups().filter(|it| it.store == store.declared.name) {
-        if matches!(backup.state, BackupState::Available(_)) && !records.contains(&backup.id) {
-            archive.put_backup(backup.id, encode_backup(backup)).await?;
-        }
-    }
-    if store.declared.name == DEFAULT_STORE {
-        look_for_losses(here, store, &catalog).await?;
     }
     Ok(())
 }
@@ -126,27 +119,6 @@ async fn other_name(here: &impl Environment, store: &Store) -> Result<Option<Str
             || here.view(|picture| picture.catalog.backups().any(|it| it.store == *name))
     };
     Ok(names.into_iter().filter(|name| *name != store.declared.name).find(is_in_use))
-}
-
-/// Has leaders make new bases if the archive cannot restore what they have uploaded: objects were deleted or damaged.
-async fn look_for_losses(
-    here: &impl Environment,
-    store: &Store,
-    catalog: &Catalog,
-) -> Result<(), Error> {
-    for table in catalog.tables().filter(|table| table.archiving.is_some()) {
-        let status = ask_all(here, &Ask::about(table)).await;
-        let Some(all) = status.all.filter(|all| all.has_own_bases) else { continue };
-        let archived = ArchivedTable::of(store.archive.cluster(), table);
-        let until = Until::At(all.until.max(all.opened));
-        let planned = store.archive.plan(&archived, &KeyRange::ALL, until).await.map(drop);
-        match planned.and(store.archive.about(&archived).await.map(drop)) {
-            Ok(()) => {}
-            Err(error @ Error::Store(_)) => return Err(error),
-            Err(_) => _ = ask_all(here, &Ask::about(table).doubted()).await,
-        }
-    }
-    Ok(())
 }
 
 async fn current(here: &impl Environment) -> Option<Arc<Catalog>> {

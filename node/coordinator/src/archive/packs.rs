@@ -9,7 +9,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use stator_archive::{Change, Error, Pack};
+use stator_archive::{Change, Error, Pack, Span};
 use stator_catalog::encode_about;
 use stator_model::binary::BinaryItem;
 use stator_model::{
@@ -132,9 +132,10 @@ async fn round(
     described: &mut Option<Described>,
 ) -> Result<Duration, Error> {
     let (table, wanted) = (&*led.table, upload.state().wanted);
+    let gap = upload.state().gap;
     let mut ready = Vec::new();
     for handle in &led.partitions {
-        ready.push(prepare(here, (table, handle), store.place(), wanted));
+        ready.push(prepare(here, (table, handle), store.place(), wanted, gap));
     }
     let ready = here.all(ready).await;
     let mut filling = Filling { pack: store.archive.pack(), oldest: None };
@@ -192,17 +193,19 @@ async fn round(
     Ok(pause)
 }
 
-/// Has a partition begin, and be closed as far as that is due. Returns whether its changes can be read.
+/// Has a partition begin, note a gap that a check has found, and be closed as far as that is due. Returns whether its changes can be read.
 async fn prepare(
     here: &impl Environment,
     partition: (&TableDescription, &ReplicaHandle),
     place: u64,
     wanted: Timestamp,
+    gap: Option<Span>,
 ) -> bool {
     let now = agreed(here);
     let beginning = |source: &Source<'_>| {
         let note = |first| Ok((source.progress, first, source.note(&first)?));
-        source.beginning(place, now).map(note).transpose()
+        let after_gap = || gap.and_then(|gap| source.progress?.without(gap.from, gap.to));
+        source.beginning(place, now).or_else(after_gap).map(note).transpose()
     };
     let Some(beginning) = look(here, partition, beginning) else { return false };
     if let Some((before, first, upkeep)) = beginning

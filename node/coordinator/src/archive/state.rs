@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
+use stator_archive::Span;
 use stator_model::{TableId, Timestamp, UnixMillis};
 use tokio::sync::{Notify, Semaphore};
 
@@ -79,6 +80,8 @@ pub(super) struct UploadState {
     pub(super) bases_fail: Option<(UnixMillis, String)>,
     /// Counts how often the archive was found to lack something.
     pub(super) doubts: u64,
+    /// The last stretch of time that it was found to have lost.
+    pub(super) gap: Option<Span>,
 }
 
 impl UploadState {

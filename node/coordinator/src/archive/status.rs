@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use prost::Message;
+use stator_archive::Span;
 use stator_model::{KeyRange, NodeId, TableDescription, TableId, Timestamp, UnixMillis};
 use stator_replica::ReplicaHandle;
 use stator_replica::archive::Source;
@@ -41,6 +42,11 @@ pub(super) struct Ask {
     /// answer for an earlier time in the archive, and a gap may follow that.
     #[prost(uint64, tag = "5")]
     since: u64,
+    /// To note that the archive has lost the instants between these two timestamps. 0 if it has not.
+    #[prost(fixed64, tag = "6")]
+    gap_from: u64,
+    #[prost(fixed64, tag = "7")]
+    gap_to: u64,
 }
 
 impl Ask {
@@ -60,6 +66,16 @@ impl Ask {
 
     pub(super) fn doubted(self) -> Self {
         Self { doubted: true, ..self }
+    }
+
+    pub(super) fn with_gap(self, gap: Option<Span>) -> Self {
+        let (gap_from, gap_to) = gap.map_or((0, 0), |it| (it.from.bits(), it.to.bits()));
+        Self { gap_from, gap_to, ..self }
+    }
+
+    fn gap(&self) -> Option<Span> {
+        let [from, to] = [self.gap_from, self.gap_to].map(Timestamp::from_bits);
+        (from < to).then_some(Span { from, to })
     }
 
     fn table(&self) -> Option<TableId> {
@@ -217,6 +233,9 @@ async fn answer_here(here: &impl Environment, ask: &Ask) -> Answer {
     if let Some(upload) = here.shared().archives.upload(led.table.id) {
         let is_short = answer.partitions.iter().any(|it| it.until < ask.wanted);
         if is_short || answer.partitions.len() < led.partitions.len() || ask.doubted {
+            if let Some(gap) = ask.gap() {
+                upload.state().gap = Some(gap);
+            }
             upload.state().doubts += u64::from(ask.doubted);
             upload.want(Timestamp::from_bits(ask.wanted));
         }

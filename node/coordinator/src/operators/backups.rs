@@ -122,7 +122,8 @@ fn own(
 fn describe(backup: &Backup, cluster: ClusterId) -> api::Backup {
     let (status, failure) = match &backup.state {
         BackupState::Begun | BackupState::Fixed(_) => (BackupStatus::Creating, None),
-        BackupState::Available(_) => (BackupStatus::Available, None),
+        BackupState::Available(_) if backup.damage.is_none() => (BackupStatus::Available, None),
+        BackupState::Available(_) => (BackupStatus::Damaged, backup.damage.clone()),
         BackupState::Failed(why) => (BackupStatus::Failed, Some(why.clone())),
     };
     api::Backup {

@@ -9,12 +9,12 @@ use crate::{ServiceInfo, settings};
 /// `BackupStatus` of a backup that is gone.
 pub(super) const DELETED: &str = "DELETED";
 
-/// `BackupStatus`. The API has no word for a backup that failed: like one that is DELETED, it will never be restored.
+/// `BackupStatus`. The API has no word for a backup that has failed or is damaged: like one that is DELETED, it cannot be restored.
 pub(super) const fn status(backup: &Backup) -> &'static str {
     match backup.state {
         BackupState::Begun | BackupState::Fixed(_) => "CREATING",
-        BackupState::Available(_) => "AVAILABLE",
-        BackupState::Failed(_) => DELETED,
+        BackupState::Available(_) if backup.damage.is_none() => "AVAILABLE",
+        BackupState::Available(_) | BackupState::Failed(_) => DELETED,
     }
 }
 

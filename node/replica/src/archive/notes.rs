@@ -40,6 +40,15 @@ pub struct Progress {
 }
 
 impl Progress {
+    /// The same after the archive has lost the instants between two timestamps; `None` if it does not claim them.
+    pub fn without(self, from: Timestamp, to: Timestamp) -> Option<Self> {
+        (self.opened < to && to <= self.until).then_some(Self {
+            opened: to,
+            gap: Some(from),
+            ..self
+        })
+    }
+
     /// Where it goes on if the records up to `lost` are gone.
     #[must_use]
     pub fn despite(self, lost: Timestamp) -> Self {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Deserializer};
+use stator_coordinator::archive::ArchiveSettings;
 use stator_coordinator::regions::RegionSettings;
 use stator_coordinator::{self as coordinator, Settings};
 
@@ -32,19 +33,25 @@ pub struct Intervals {
     #[serde(deserialize_with = "interval")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub regions: Duration,
+    /// How often archives are checked and rolled up, and what nothing needs is deleted: up to `1h`, and that if absent.
+    #[serde(deserialize_with = "archive_interval")]
+    #[cfg_attr(test, schemars(with = "String"))]
+    pub archive: Duration,
 }
 
 impl Default for Intervals {
     fn default() -> Self {
         let coordinator::Intervals { expiry, upkeep, load } = coordinator::Intervals::SERVER;
-        Self { expiry, upkeep, load, regions: RegionSettings::SERVER.exchange_every }
+        let regions = RegionSettings::SERVER.exchange_every;
+        Self { expiry, upkeep, load, regions, archive: ArchiveSettings::SERVER.housekeeping_every }
     }
 }
 
 impl Intervals {
     /// These settings, with these intervals in place of theirs.
     pub(crate) const fn applied_to(self, mut settings: Settings) -> Settings {
-        let Self { expiry, upkeep, load, regions } = self;
+        let Self { expiry, upkeep, load, regions, archive } = self;
+        settings.archive.housekeeping_every = archive;
         settings.intervals = coordinator::Intervals { expiry, upkeep, load };
         settings.regions.exchange_every = regions;
         settings
@@ -54,4 +61,10 @@ impl Intervals {
 fn interval<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
     let time = certain_time(deserializer).ok().filter(|time| *time <= LONGEST);
     time.ok_or_else(|| serde::de::Error::custom("is a time from 1s to 10m, such as 30s"))
+}
+
+fn archive_interval<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
+    let longest = ArchiveSettings::SERVER.housekeeping_every;
+    let time = certain_time(deserializer).ok().filter(|time| *time <= longest);
+    time.ok_or_else(|| serde::de::Error::custom("is a time from 1s to 1h, such as 10m"))
 }

@@ -101,6 +101,7 @@ fn a_good_document_is_read() {
             upkeep: Duration::from_mins(10),
             load: Duration::from_secs(2),
             regions: Duration::from_secs(3),
+            archive: Duration::from_hours(1),
         },
     };
     assert_eq!(parse(GOOD), Ok(expected));

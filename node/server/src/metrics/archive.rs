@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
-use prometheus::{GaugeVec, IntCounter, Opts, Registry};
+use prometheus::{GaugeVec, IntCounter, IntGauge, Opts, Registry};
 use stator_coordinator::Shared;
+use stator_model::{Backup, BackupState};
 use stator_replica::Published;
 
 use super::replica::TABLES;
@@ -15,6 +16,8 @@ use crate::clock;
 pub(crate) struct ArchiveMetrics {
     failures: IntCounter,
     gaps: IntCounter,
+    last_gap: IntGauge,
+    last_housekeeping_failure: IntGauge,
 }
 
 impl ArchiveMetrics {
@@ -43,6 +46,16 @@ impl ArchiveMetrics {
                 "How often changes of a partition were lost before the archive had them, or the archive lost objects. The log \
                  names the instants that cannot be restored.",
             )?,
+            last_gap: super::gauge(
+                registry,
+                "stator_archive_last_gap_timestamp_seconds",
+                "When this process last counted a gap; 0 if it has not.",
+            )?,
+            last_housekeeping_failure: super::gauge(
+                registry,
+                "stator_archive_last_housekeeping_failure_timestamp_seconds",
+                "When this process last failed to check an object store or to keep it in order; 0 if it has not.",
+            )?,
         })
     }
 
@@ -50,9 +63,19 @@ impl ArchiveMetrics {
         self.failures.inc();
     }
 
+    pub(crate) fn housekeeping_failed(&self) {
+        self.failed();
+        self.last_housekeeping_failure.set(seconds_now());
+    }
+
     pub(crate) fn gap(&self) {
         self.gaps.inc();
+        self.last_gap.set(seconds_now());
     }
+}
+
+fn seconds_now() -> i64 {
+    (clock::wall().0 / 1000).cast_signed()
 }
 
 /// What is read when Prometheus asks.
@@ -60,10 +83,10 @@ struct PerTable {
     look: Box<dyn Fn() -> Arc<Published> + Send + Sync>,
     shared: Arc<Shared>,
     /// Never set: they describe the families.
-    described: [GaugeVec; 2],
+    described: [GaugeVec; 4],
 }
 
-fn gauges() -> prometheus::Result<[GaugeVec; 2]> {
+fn gauges() -> prometheus::Result<[GaugeVec; 4]> {
     let gauge = |name, help| GaugeVec::new(Opts::new(name, help), &["table"]);
     Ok([
         gauge(
@@ -75,6 +98,15 @@ fn gauges() -> prometheus::Result<[GaugeVec; 2]> {
             "stator_restore_partitions_left",
             "Partitions of a table that is being restored that lack items.",
         )?,
+        gauge(
+            "stator_backups_damaged",
+            "Backups of a table that the last check could not restore.",
+        )?,
+        gauge(
+            "stator_backup_newest_timestamp_seconds",
+            "When the newest backup that can be restored was begun, for each table that has backups and no point-in-time recovery; 0 \
+             if all are damaged.",
+        )?,
     ])
 }
 
@@ -84,7 +116,7 @@ impl Collector for PerTable {
     }
 
     fn collect(&self) -> Vec<MetricFamily> {
-        let Ok([behind, left]) = gauges() else { return Vec::new() };
+        let Ok([behind, left, damaged, newest]) = gauges() else { return Vec::new() };
         let picture = (self.look)();
         let now = picture.ahead.agreed(clock::wall());
         for table in picture.catalog.tables().filter(|it| it.archiving.is_some()).take(TABLES) {
@@ -98,6 +130,18 @@ impl Collector for PerTable {
                 left.with_label_values(&[&table.name]).set(restore.left.len() as f64);
             }
         }
-        [behind.collect(), left.collect()].concat()
+        let is_complete = |it: &&Arc<Backup>| matches!(it.state, BackupState::Available(_));
+        for backup in picture.catalog.backups().filter(is_complete) {
+            let (name, table) = ([&backup.table.name], picture.catalog.table(&backup.table.id));
+            let has_only_backups = table.is_some_and(|it| it.settings.recovery.is_none());
+            let newest = has_only_backups.then(|| newest.with_label_values(&name));
+            match (&backup.damage, newest) {
+                (Some(_), _) => damaged.with_label_values(&name).inc(),
+                // They come in the order in which they were made.
+                (None, Some(newest)) => newest.set(backup.id.created.0 as f64 / 1000.0),
+                (None, None) => {}
+            }
+        }
+        [behind, left, damaged, newest].iter().flat_map(Collector::collect).collect()
     }
 }

@@ -211,8 +211,11 @@ impl Environment for Node {
                 self.archive_metrics.gap();
                 tracing::error!(table, why, "the archive has lost objects: a new base is made");
             }
+            Noted::BackupDamaged { table, id, why } => {
+                tracing::error!(table, backup = %id, why, "a backup cannot be restored: bring its objects back, or make another");
+            }
             Noted::HousekeepingFailed { about, why } => {
-                self.archive_metrics.failed();
+                self.archive_metrics.housekeeping_failed();
                 tracing::warn!(
                     about,
                     why,

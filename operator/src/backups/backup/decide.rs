@@ -70,7 +70,10 @@ pub(super) fn decide<'a>(
         });
     }
     let adopt = object.annotations().get(ADOPT).is_some_and(|value| value == "true");
-    match found.iter().rfind(|it| it.status == BackupStatus::Available) {
+    match found
+        .iter()
+        .rfind(|it| matches!(it.status, BackupStatus::Available | BackupStatus::Damaged))
+    {
         Some(earlier) if adopt => Decision::Describe(earlier),
         Some(api::Backup { table, cluster, created, .. }) => {
             let text = format!(
@@ -103,6 +106,12 @@ pub(super) fn describe(backup: &api::Backup, status: &mut BackupObjectStatus) ->
         BackupStatus::Available => {
             let text = format!("it has the table {table} as it was at {}", created.0);
             (BackupPhase::Available, Verdict::ready(Reason::BackupAvailable, text))
+        }
+        // IMPORTANT: no `failure`. The backup of an object that has one is deleted.
+        BackupStatus::Damaged => {
+            let why = backup.failure.as_deref().unwrap_or_default();
+            let text = format!("{why}: bring the objects back, or make another Backup");
+            (BackupPhase::Damaged, Verdict::stalled(Reason::BackupDamaged, text))
         }
         BackupStatus::Failed => {
             let failure = backup.failure.clone().unwrap_or_default();

@@ -80,3 +80,11 @@ fn long_names_are_cut_and_still_differ() {
     let [one, other] = ["a", "b"].map(|end| generated_name(&("x".repeat(252) + end), "final"));
     assert!(one != other && one.len() == NAME_CHARS && one.ends_with("-final"), "{one}");
 }
+
+#[test]
+fn a_damaged_backup_is_stalled_and_is_not_given_up() {
+    let mut status = BackupObjectStatus::default();
+    let verdict = describe(&backup("2", "new", "DAMAGED"), &mut status);
+    assert_eq!((verdict.phase, verdict.reason), (Phase::Stalled, Reason::BackupDamaged));
+    assert_eq!((status.backup_status, status.failure), (Some(BackupPhase::Damaged), None));
+}

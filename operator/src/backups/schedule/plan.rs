@@ -153,10 +153,14 @@ fn outdated(spec: &BackupScheduleSpec, backups: &[&Backup], now: Timestamp) -> V
         let age = backup.creation_timestamp().map(|it| now.duration_since(it.0).as_secs());
         age.zip(retention).is_some_and(|(age, retention)| age >= retention.into())
     };
+    // One that is damaged may be repaired, so it has its time like the others.
+    let is_complete = |it: &Backup| is_available(it) || it.phase() == Some(BackupPhase::Damaged);
     // IMPORTANT: the newest that is available stays, however old it is.
-    let older = (0..).zip(backups.iter().filter(|it| is_available(it))).skip(1);
+    let newest = backups.iter().find(|it| is_available(it)).map(|it| it.name_any());
+    let older = (0..).zip(backups.iter().filter(|it| is_complete(it))).skip(1);
+    let older = older.filter(|(_, it)| Some(it.name_any()) != newest);
     let old = older.filter(|(newer, it)| most.is_some_and(|most| *newer >= most) || is_expired(it));
-    let failed = (0..).zip(backups.iter().filter(|it| has_ended(it) && !is_available(it)));
+    let failed = (0..).zip(backups.iter().filter(|it| has_ended(it) && !is_complete(it)));
     let failed =
         failed.filter(|(newer, _)| *newer >= spec.failed_backups_history_limit.unwrap_or(1));
     old.chain(failed).map(|(_, backup)| backup.name_any()).collect()
@@ -165,6 +169,11 @@ fn outdated(spec: &BackupScheduleSpec, backups: &[&Backup], now: Timestamp) -> V
 fn verdict(selected: &[String], history: &History<'_>, next: Timestamp) -> Verdict {
     let last = |table: &String| history.get(&**table)?.iter().find(|it| has_ended(it));
     let failure = |it: &&Backup| Some((it.name_any(), it.status.as_ref()?.failure.clone()?));
+    let is_damaged = |it: &&&Backup| it.phase() == Some(BackupPhase::Damaged);
+    if let Some(damaged) = selected.iter().filter_map(last).find(is_damaged) {
+        let text = format!("the Backup {} cannot be restored", damaged.name_any());
+        return Verdict::stalled(Reason::BackupDamaged, text);
+    }
     if let Some((name, why)) = selected.iter().filter_map(last).find_map(failure) {
         return Verdict::stalled(
             Reason::BackupFailed,

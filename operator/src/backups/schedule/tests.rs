@@ -98,3 +98,12 @@ fn a_schedule_that_makes_no_backups_is_not_ready() {
         assert_eq!(reason(json!({"schedule": schedule}), &[]), Reason::InvalidSpec);
     }
 }
+
+#[test]
+fn a_damaged_backup_has_its_time_and_does_not_replace_the_last_good_one() {
+    let all = backups(&["AVAILABLE", "AVAILABLE", "DAMAGED", "DAMAGED", "DAMAGED"]);
+    let plan = |more| plan(&hourly(more), &tables(), &all, at(6, 0));
+    assert_eq!(plan(json!({})).delete, [""; 0]);
+    assert_eq!(plan(json!({"successfulBackupsHistoryLimit": 2})).delete, ["3", "1"]);
+    assert_eq!(plan(json!({})).verdict.reason, Reason::BackupDamaged);
+}

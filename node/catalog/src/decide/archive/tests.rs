@@ -207,3 +207,20 @@ fn the_bytes_of_a_backup_are_golden() {
     assert_eq!(encode_backup(backup), golden.as_slice());
     assert_eq!(decode_backup(id, golden).as_ref(), Ok(&**backup));
 }
+
+#[test]
+fn damage_is_noted_of_a_complete_backup_once_all_nodes_know_it_and_can_be_taken_back() {
+    let mut rig = Rig::new();
+    let id = rig.back_up(BackupKind::User);
+    let note = |damage: Option<&str>| ArchiveCommand::NoteDamage(id, damage.map(str::to_owned));
+    assert!(matches!(rig.archive(note(Some("why"))), Err(Refusal::LevelTooLow { .. })));
+    let (from, to) = (FeatureLevel::ARCHIVE, FeatureLevel::VERIFIED_BACKUPS);
+    rig.run(Command::Node(crate::NodeCommand::RaiseLevel { from, to })).unwrap();
+    assert_eq!(rig.archive(note(Some("why"))), Err(ArchiveRefusal::BackupNotAvailable(id).into()));
+    rig.advance(id, DONE);
+    let sound = encode_backup(rig.0.backup(id).unwrap());
+    rig.archive(note(Some("why"))).unwrap();
+    assert_eq!(encode_backup(rig.0.backup(id).unwrap()), [&sound[..], b"\x4a\x03why"].concat());
+    rig.archive(note(None)).unwrap();
+    assert_eq!(encode_backup(rig.0.backup(id).unwrap()), sound);
+}
