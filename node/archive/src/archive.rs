@@ -138,17 +138,24 @@ impl Archive {
         Ok(listed.iter().map(|it| names::last(&it.name).to_owned()).collect())
     }
 
-    /// Writes a small object, reads it and deletes it.
+    /// Writes a small object, and returns its name. The caller deletes it.
     ///
     /// # Errors
-    /// If the store does not do one of these.
-    pub async fn probe(&self, node: NodeId) -> Result<(), Error> {
+    /// If the store fails.
+    pub async fn put_probe(&self, node: NodeId) -> Result<String, Error> {
         let name = format!("{}/nodes/{node}{}{}", self.cluster, names::PROBE, self.unique());
         let probe = Draft::of(Bytes::new()).finish(self.sealing(&name).await?);
+        self.keep_key().await?;
         self.bucket.put_at_once(&name, probe).await?;
-        let read = self.open(&name).await;
-        self.bucket.delete(&name).await?;
-        read.map(drop)
+        Ok(name)
+    }
+
+    /// Reads such an object, as a new process would.
+    ///
+    /// # Errors
+    /// If it cannot be read.
+    pub async fn read_probe(&self, name: &str) -> Result<(), Error> {
+        self.verifier().0.open(name).await.map(drop)
     }
 
     /// The clusters that have written here.

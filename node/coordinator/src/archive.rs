@@ -19,7 +19,9 @@ mod load;
 mod losses;
 mod packs;
 mod period;
+mod probe;
 mod promises;
+mod question;
 mod restore;
 mod source;
 mod state;
@@ -35,14 +37,16 @@ use stator_model::{BackupId, PartitionId, TableId, UnixMillis};
 use stator_replica::Published;
 
 pub use self::housekeeping::{keep_house, needs};
-pub use self::load::load;
+pub use self::load::{is_indexed, load};
 pub(crate) use self::period::period;
+pub use self::probe::probe;
 pub(crate) use self::promises::{promised_tables, promises};
+pub use self::question::answer;
 pub use self::restore::Report;
 pub use self::source::{Source, Unrestorable, Wanted, find, lost};
 pub use self::state::Archives;
-pub use self::status::{Behind, Freshness, Window, answer, window};
-pub use self::stores::{Store, StoreError, probe, store, stores};
+pub use self::status::{Behind, Freshness, Window, window};
+pub use self::stores::{Store, StoreError, store, stores};
 use crate::Environment;
 
 /// How long to wait after a failure, at first and at most.

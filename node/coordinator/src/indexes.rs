@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stator_catalog::PartitionDescription;
-use stator_model::{Access, GlobalIndex, KeyRange, NodeId, TableDescription, TableId, Timestamp};
+use stator_model::{
+    Access, GlobalIndex, KeyRange, Loading, NodeId, TableDescription, TableId, Timestamp,
+};
 use stator_operation::CapacityUnits;
 use stator_operation::feed::{Delivery, Feed, Taken};
 use stator_replica::feed::{self, FeedRequest, IndexProgress, Portion};
@@ -57,6 +59,18 @@ pub fn changes_of(here: &impl Environment, table: TableId) -> Vec<(Arc<ReplicaHa
 pub fn has_fed(changes: &[(Arc<ReplicaHandle>, Timestamp)], index: TableId) -> bool {
     let mut changes = changes.iter();
     changes.all(|(handle, last)| !handle.is_serving() || feed::has_applied(handle, index, *last))
+}
+
+/// Whether a partition is led here, and all indexes of its table have all its changes.
+pub(crate) fn has_fed_all(
+    here: &impl Environment,
+    handle: &ReplicaHandle,
+    table: &TableDescription,
+) -> bool {
+    let has_all =
+        |last| table.global_indexes.iter().all(|index| feed::has_applied(handle, index.id, last));
+    handle.is_serving()
+        && readable(here, handle, feed::last_change(here.engine(), handle)).is_some_and(has_all)
 }
 
 /// Feeds an index a partition's changes, as long as that is led here and the index is there.
@@ -251,9 +265,9 @@ pub async fn take(here: &impl Environment, feed: Feed) -> Taken {
     if feed.adds_data() && here.has_room().is_err() {
         return Taken::No(Some(here.id()));
     }
-    // An index in debt takes nothing, and its lag holds up the writes of its table. Filling is free.
+    // An index in debt takes nothing, and its lag holds up the writes of its table. Filling is free, and so are restores and imports.
     let mut ticket = None;
-    if feed.changes.iter().any(|change| change.at.is_some()) {
+    if feed.changes.iter().any(|change| change.at.is_some()) && !is_loaded(here, feed.index) {
         let Ok(admitted) = throughput::admit(here, &handle, feed.index, Access::Write).await else {
             return Taken::No(Some(here.id()));
         };
@@ -291,6 +305,18 @@ pub async fn take(here: &impl Environment, feed: Feed) -> Taken {
         ))
         | Err(_) => Taken::No(Some(here.id())),
     }
+}
+
+/// Whether the table of an index is being restored or imported.
+fn is_loaded(here: &impl Environment, index: TableId) -> bool {
+    here.view(|picture| {
+        let table =
+            picture.catalog.table(&index).and_then(|it| picture.catalog.table(&it.index_of?));
+        matches!(
+            table.and_then(|it| it.loading.as_ref()),
+            Some(Loading::Restore(_) | Loading::Import)
+        )
+    })
 }
 
 fn readable<T>(

@@ -14,7 +14,7 @@ fn forming(founder: u64, nodes: &[u64]) -> Forming {
 fn the_first_forming_that_marks_a_folder_keeps_it() {
     let table = Table::new(1, &[1]);
     let (first, second) = (forming(1, &[2]), forming(3, &[2]));
-    done(table.archive.probe(NodeId::new(3))).unwrap();
+    done(table.archive.put_probe(NodeId::new(3))).unwrap();
     assert_eq!(done(table.archive.ownership(&first)), Ok(Ownership::Empty));
     done(table.archive.own(&first)).unwrap();
     let (before, mark) = (table.objects(""), table.objects("/formings/").remove(0));

@@ -1,5 +1,5 @@
 //! Fills a partition of a table that is restored, as long as it is led here: walks its range of the archive, puts the items, and notes
-//! how far it is. What a new leader puts again changes nothing.
+//! how far it is. What a new leader puts again changes nothing. It is done when the global indexes have its items, too.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use stator_replica::{Event, ReplicaHandle};
 use super::status::{Ask, ask_all};
 use super::{Backoff, load, store};
 use crate::operators::{Order, operate};
-use crate::{Environment, Noted};
+use crate::{Environment, Noted, indexes};
 
 /// What the leader of a partition reports to the catalog.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,7 +73,7 @@ pub(super) async fn run(here: &impl Environment, partition: PartitionId) {
                 }
             }
         }
-        if is_filled {
+        if is_filled && indexes::has_fed_all(here, &handle, &table) {
             here.send(Event::Upkeep(note_restored(&handle, table.version, None)));
             if report(here, Report::Restored(partition.get())).await
                 && to_fill(here, partition).is_none()

@@ -13,12 +13,10 @@ use stator_replica::archive::Source;
 
 use super::agreed;
 use super::packs::{Led, look};
+use super::question::{self, Asked, PATIENCE};
+use crate::Environment;
 use crate::transactions::settle;
-use crate::{Environment, Question};
 
-const VERSION: u8 = 1;
-/// How long another node may take to answer.
-const PATIENCE: Duration = Duration::from_secs(1);
 /// How long [`window`] waits for all leaders, and for the latest changes.
 const WINDOW_TIME: Duration = Duration::from_secs(2);
 /// How long to wait before they are asked again, at first and at most.
@@ -47,6 +45,11 @@ pub(super) struct Ask {
     gap_from: u64,
     #[prost(fixed64, tag = "7")]
     gap_to: u64,
+}
+
+impl Asked for Ask {
+    const KIND: u8 = 1;
+    type Answer = Answer;
 }
 
 impl Ask {
@@ -84,7 +87,7 @@ impl Ask {
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct Answer {
+pub(super) struct Answer {
     /// Those that the node leads, and whose changes have begun to be archived.
     #[prost(message, repeated, tag = "1")]
     partitions: Vec<Partition>,
@@ -199,23 +202,16 @@ pub(super) async fn ask_all(here: &impl Environment, ask: &Ask) -> Status {
     for node in nodes.into_iter().filter(|node| *node == here.id() || here.is_up(*node)) {
         asked.push(async move {
             if node == here.id() {
-                return Some(answer_here(here, ask).await);
+                return Some(answer(here, ask).await);
             }
-            open(&here.ask(node, Question::Archive, seal(ask), PATIENCE).await.ok()?)
+            question::ask(here, node, ask).await.ok()
         });
     }
     Status::of(here.all(asked).await.into_iter().flatten().collect())
 }
 
-/// Answers another node how far the partitions of a table are that are led here.
-pub async fn answer(here: &impl Environment, question: &[u8]) -> Bytes {
-    match open(question) {
-        Some(ask) => seal(&answer_here(here, &ask).await),
-        None => Bytes::new(),
-    }
-}
-
-async fn answer_here(here: &impl Environment, ask: &Ask) -> Answer {
+/// How far the partitions of a table are that are led here.
+pub(super) async fn answer(here: &impl Environment, ask: &Ask) -> Answer {
     let is_current = |led: &Led| led.table.archiving.is_some_and(|it| it.since.get() >= ask.since);
     let Some(led) = ask.table().and_then(|table| Led::of(here, table)).filter(is_current) else {
         return Answer::default();
@@ -266,14 +262,6 @@ fn partition(
         })
     };
     look(here, (table, handle), |source| Ok(of(source)))?
-}
-
-fn seal(message: &impl Message) -> Bytes {
-    [&[VERSION][..], &message.encode_to_vec()].concat().into()
-}
-
-fn open<M: Message + Default>(bytes: &[u8]) -> Option<M> {
-    M::decode(bytes.strip_prefix(&[VERSION])?).ok()
 }
 
 /// Whether the latest changes are uploaded first.

@@ -78,16 +78,6 @@ pub fn stores(here: &impl Environment) -> Vec<Arc<ObjectStore>> {
     all
 }
 
-/// Whether this node can and may list, write, read and delete in a store.
-///
-/// # Errors
-/// Why not, in words.
-pub async fn probe(here: &impl Environment, name: &str) -> Result<(), String> {
-    let store = store(here, name).map_err(|error| error.to_string())?;
-    store.ownership(here).await.map_err(|error| error.to_string())?;
-    store.archive.probe(here.id()).await.map_err(|error| error.to_string())
-}
-
 /// Looks for the data keys of this node in their stores, for ever. One that a bucket has lost is only in memory, and would go with
 /// the crash for which the backups were made. A node that has stopped to upload must look, too.
 pub(super) async fn keep_keys(here: &impl Environment) {

@@ -11,14 +11,15 @@ use bytes::Bytes;
 use stator_archive::{Bucket, BucketError, Listed};
 use stator_model::binary::BinaryItem;
 use stator_model::transfer::{Ending, Import, Job, Progress};
-use stator_model::{Loading, Location, TableDescription};
+use stator_model::{Loading, Location, PartitionId, TableDescription};
 use stator_operation::put_item::PutItem;
 use stator_operation::transfer::checked_item;
 use stator_transfer::{Checksum, Reader, Row, Step, is_data};
 
 use super::bad_rows::BadRows;
 use super::{Noting, Stop, completeness, place};
-use crate::{Environment, archive};
+use crate::archive::{self, Backoff};
+use crate::{Environment, leader_of};
 
 /// Bytes of an object that are fetched at once.
 const FETCHED_BYTES: u64 = 4 << 20;
@@ -67,6 +68,13 @@ pub(super) async fn run(
         work.object(here, object).await?;
     }
     work.bad_rows.store().await?;
+    let mut backoff = Backoff::default();
+    while !archive::is_indexed(here, &*table_of(here, job)?).await {
+        if leader_of(here, PartitionId::CATALOG) != Some(here.id()) {
+            return Err(Stop::Later);
+        }
+        backoff.wait(here).await;
+    }
     work.noted.end(here, work.progress, work.bad_rows.ending()).await
 }
 
