@@ -19,6 +19,8 @@ pub(crate) const LOADS: usize = 50;
 pub enum ArchiveCommand {
     /// The store of this name is so.
     PutStore(Arc<ObjectStore>),
+    /// The same, though the store is in use and gets another URI: its objects were copied there.
+    MoveStore(Arc<ObjectStore>),
     /// There is no store of this name any more. Its objects stay.
     DeleteStore(String),
     /// A client enables point-in-time recovery of a table for so many days, or disables it.

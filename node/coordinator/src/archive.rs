@@ -17,6 +17,7 @@ mod bases;
 mod housekeeping;
 mod load;
 mod losses;
+mod moves;
 mod packs;
 mod period;
 mod probe;
@@ -38,6 +39,7 @@ use stator_replica::Published;
 
 pub use self::housekeeping::{keep_house, needs};
 pub use self::load::{is_indexed, load};
+pub(crate) use self::moves::{Unmoved, check_move};
 pub(crate) use self::period::period;
 pub use self::probe::probe;
 pub(crate) use self::promises::{promised_tables, promises};

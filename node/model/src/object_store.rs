@@ -153,6 +153,11 @@ impl fmt::Display for StoreUri {
 }
 
 impl ObjectStore {
+    /// Whether both name the same bucket and prefix at the same server.
+    pub fn is_in_place_of(&self, other: &Self) -> bool {
+        (&self.uri, &self.endpoint) == (&other.uri, &other.endpoint)
+    }
+
     /// A store with all else as it is by default.
     pub fn new(name: impl Into<String>, uri: StoreUri) -> Self {
         Self {

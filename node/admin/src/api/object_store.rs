@@ -28,8 +28,8 @@ const TEXT_BYTES: usize = 65_536;
 #[cfg_attr(feature = "schema", derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct StoreSettings {
-    /// The bucket and an optional prefix: `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX` or `az://CONTAINER/PREFIX`. It cannot be changed while
-    /// tables or backups use the store.
+    /// The bucket and an optional prefix: `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX` or `az://CONTAINER/PREFIX`. While tables or backups use
+    /// the store, it and the endpoint can change only to a copy of its objects.
     #[cfg_attr(
         feature = "schema",
         schemars(length(max = 512), regex(pattern = r"^(s3|gs|az)://[\w.-]+(/[\w.-]+)*/?$"))

@@ -32,7 +32,12 @@ impl Catalog {
         now: UnixMillis,
     ) -> Result<Decision, Refusal> {
         match command {
-            ArchiveCommand::PutStore(store) => self.put_store(store),
+            ArchiveCommand::MoveStore(store) if self.object_store(&store.name).is_some() => {
+                Ok(set(vec![Change::PutObjectStore(Arc::clone(store))]))
+            }
+            ArchiveCommand::PutStore(store) | ArchiveCommand::MoveStore(store) => {
+                self.put_store(store)
+            }
             ArchiveCommand::DeleteStore(name) => self.delete_store(name),
             ArchiveCommand::SetRecovery { table, days } => self.set_recovery(table, *days, now),
             ArchiveCommand::CreateBackup(new) => self.create_backup(new, now),

@@ -23,15 +23,22 @@ const FIRST_AFTER: u32 = 6;
 /// Keeps house as long as the catalog is led here.
 pub(super) async fn run(here: &impl Environment) {
     let every = here.settings().archive.housekeeping_every;
-    let (mut due, mut rotated) = (here.now() + every / FIRST_AFTER, Vec::<Arc<ObjectStore>>::new());
+    let (mut due, mut seen) = (here.now() + every / FIRST_AFTER, Vec::<Arc<ObjectStore>>::new());
     while here.view(|picture| leads(picture, PartitionId::CATALOG)) {
         let declared = stores(here);
-        for new in declared.iter().filter(|it| it.keys.0.len() > 1 && !rotated.contains(it)) {
+        for new in declared.iter().filter(|it| it.keys.0.len() > 1 && !seen.contains(it)) {
             if let Ok(store) = store(here, &new.name) {
                 report(here, &new.name, rotate_keys(here, &store).await);
             }
         }
-        rotated = declared;
+        // The copy that a store has moved to may lack something.
+        let has_moved = |new: &Arc<ObjectStore>| {
+            seen.iter().any(|old| old.name == new.name && !old.is_in_place_of(new))
+        };
+        if declared.iter().any(has_moved) {
+            due = due.min(here.now() + every / FIRST_AFTER);
+        }
+        seen = declared;
         if here.now() >= due {
             let began = here.now();
             due = began + if keep_house(here).await { every / FIRST_AFTER } else { every };

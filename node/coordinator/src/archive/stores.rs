@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use stator_archive::{Archive, BucketError, Error, Forming, Ownership};
-use stator_model::{DEFAULT_STORE, HashSecret, ObjectStore};
+use stator_model::{ClusterId, DEFAULT_STORE, HashSecret, ObjectStore};
 
 use super::state::lock;
 use crate::{Environment, Noted};
@@ -59,11 +59,7 @@ pub fn store(here: &impl Environment, name: &str) -> Result<Arc<Store>, StoreErr
     if let Some(store) = open.get(name).filter(|store| store.declared == declared) {
         return Ok(Arc::clone(store));
     }
-    let bucket = here.connect(&declared).map_err(|it| StoreError::Unusable(name.to_owned(), it))?;
-    let keys = (declared.keys.0.clone(), here.secret());
-    let archive =
-        Archive::new(bucket, cluster, keys, (here.settings().archive.sizes, here.scratch()));
-    let store = Arc::new(Store { declared, archive, claimed: Mutex::default() });
+    let store = Arc::new(Store::open(here, declared, cluster)?);
     open.insert(name.to_owned(), Arc::clone(&store));
     Ok(store)
 }
@@ -107,6 +103,20 @@ fn forming(here: &impl Environment) -> Forming {
 }
 
 impl Store {
+    /// Sends no request.
+    pub(crate) fn open(
+        here: &impl Environment,
+        declared: Arc<ObjectStore>,
+        cluster: ClusterId,
+    ) -> Result<Self, StoreError> {
+        let unusable = |error| StoreError::Unusable(declared.name.clone(), error);
+        let bucket = here.connect(&declared).map_err(unusable)?;
+        let keys = (declared.keys.0.clone(), here.secret());
+        let archive =
+            Archive::new(bucket, cluster, keys, (here.settings().archive.sizes, here.scratch()));
+        Ok(Self { declared, archive, claimed: Mutex::default() })
+    }
+
     /// Whether this forming of the cluster may write in its folder here. Writes nothing.
     ///
     /// # Errors

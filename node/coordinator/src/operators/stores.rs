@@ -9,7 +9,7 @@ use stator_model::{ClusterId, ObjectStore, StoreKind};
 
 use super::archive::invalid;
 use super::{CATCH_UP_TIME, unavailable};
-use crate::archive::{self, Store};
+use crate::archive::{self, Store, Unmoved};
 use crate::tables::catch_up;
 use crate::{Environment, within};
 
@@ -64,41 +64,56 @@ async fn keys_needed(store: &Store) -> Result<Vec<u32>, Failure> {
 }
 
 /// The command that declares a store.
-///
-/// IMPORTANT: a declaration replaces the key ring. Without a key that the archive needs, nothing could be restored, and nothing would
-/// show that until it is tried.
 pub(super) async fn put(
     here: &impl Environment,
     name: &str,
     declared: &DeclareStore,
 ) -> Result<ArchiveCommand, Failure> {
-    let new = declared.validate(name).map_err(invalid)?;
+    let new = Arc::new(declared.validate(name).map_err(invalid)?);
     // A folder may be mounted later.
     if new.uri.kind != StoreKind::Folder {
         let unusable = |why| Failure::new(Reason::BadRequest, format!("spec: {why}"));
         here.connect(&new).map_err(unusable)?;
     }
-    if let Ok(old) = open(here, name)
-        && old.declared.uri == new.uri
-    {
-        let keys = old.declared.keys.0.iter();
-        let dropped = keys.filter(|(number, key)| new.keys.0.get(number) != Some(key));
-        let dropped: Vec<u32> = dropped.map(|(number, _)| *number).collect();
-        if !dropped.is_empty() {
-            let in_use = async { old.archive.keys_in_use().await.map_err(failing) };
-            let in_use = in_time(here, in_use).await.map_err(|failure| {
-                failing(format!("keyRing: no key is removed or changed while {failure}"))
-            })?;
-            if let Some(number) = dropped.iter().find(|number| in_use.contains(number)) {
-                let message = format!(
-                    "keyRing.{number}: the archive needs this key as it was: put it back, add a higher one, and remove it once it is \
-                     no longer listed as needed"
-                );
-                return Err(Failure::new(Reason::Conflict, message));
-            }
-        }
+    let old = here.view(|picture| picture.catalog.object_store(name).cloned());
+    let moves = old.is_some_and(|old| !old.is_in_place_of(&new));
+    if moves {
+        let refused = |why: Unmoved| match why {
+            Unmoved::Lacks { .. } => Failure::new(Reason::Conflict, why.to_string()),
+            Unmoved::Store(_) | Unmoved::Archive(_) => failing(why),
+        };
+        in_time(here, async { archive::check_move(here, &new).await.map_err(refused) }).await?;
     }
-    Ok(ArchiveCommand::PutStore(Arc::new(new)))
+    check_keys(here, &new).await?;
+    Ok(if moves { ArchiveCommand::MoveStore(new) } else { ArchiveCommand::PutStore(new) })
+}
+
+/// IMPORTANT: a declaration replaces the key ring. Without a key that the archive needs, nothing could be restored, and nothing would
+/// show that until it is tried.
+async fn check_keys(here: &impl Environment, new: &Arc<ObjectStore>) -> Result<(), Failure> {
+    let old = archive::stores(here).into_iter().find(|it| it.name == new.name);
+    let keys = old.iter().flat_map(|old| &old.keys.0);
+    let dropped = keys.filter(|(number, key)| new.keys.0.get(number) != Some(key));
+    let dropped: Vec<u32> = dropped.map(|(number, _)| *number).collect();
+    let cluster = here.view(|picture| picture.catalog.cluster());
+    let Some(cluster) = cluster.filter(|_| !dropped.is_empty()) else { return Ok(()) };
+    let in_use = async {
+        let store = Store::open(here, Arc::clone(new), cluster).map_err(failing)?;
+        // Another forming of the cluster has these keys to look after.
+        match store.is_foreign(here).await.map_err(failing)? {
+            true => Ok(Vec::new()),
+            false => store.archive.keys_in_use().await.map_err(failing),
+        }
+    };
+    let in_use = in_time(here, in_use).await.map_err(|failure| {
+        failing(format!("keyRing: no key is removed or changed while {failure}"))
+    })?;
+    let Some(number) = dropped.iter().find(|number| in_use.contains(number)) else { return Ok(()) };
+    let message = format!(
+        "keyRing.{number}: the archive needs this key as it was: put it back, add a higher one, and remove it once it is no longer \
+         listed as needed"
+    );
+    Err(Failure::new(Reason::Conflict, message))
 }
 
 pub(super) fn open(here: &impl Environment, name: &str) -> Result<Arc<Store>, Failure> {
