@@ -67,6 +67,14 @@ impl Archive {
         self.put(&name.write(table, rolled_in, &self.unique()), draft).await
     }
 
+    /// The highest timestamp up to which any partition of a table has uploaded its changes; `None` if none has uploaded any.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn last_change(&self, table: &ArchivedTable) -> Result<Option<Timestamp>, Error> {
+        Ok(self.packs(table).await?.iter().map(|pack| pack.says.until).max())
+    }
+
     /// The packs of a table, by their names.
     pub(crate) async fn packs(&self, table: &ArchivedTable) -> Result<Vec<FoundPack>, Error> {
         let found =

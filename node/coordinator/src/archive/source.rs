@@ -96,7 +96,7 @@ pub enum Unrestorable {
     /// A new table has a namesake in the archive, and its owner has not said what is to become of that.
     #[error(
         "the archive has a table {table:?} of another cluster ({}): set recoverFrom of the object store \"default\" to that id to \
-         get the table back, or to None to begin empty",
+         get the table back, or to None to begin empty or from restoreFrom",
         listed(clusters)
     )]
     ArchiveFound {
@@ -350,12 +350,10 @@ pub async fn lost(here: &impl Environment, name: &str) -> Result<Option<Source>,
         RecoverFrom::Cluster(cluster) if clusters.contains(&cluster) => {
             let source = archived(here, &store, cluster, name, None).await?;
             // IMPORTANT: `recoverFrom` stays in manifests. If the cluster that has recovered the table is lost, too, it names old items.
-            let mut later = Vec::new();
-            for other in clusters {
-                match lives(&store, other, name).await {
-                    Ok(lives) if lives.iter().any(|(it, _)| it.created > source.table.created) => {
-                        later.push(other);
-                    }
+            let (mut later, end) = (Vec::new(), last_seen(&store, cluster, name).await?);
+            for other in clusters.into_iter().filter(|other| *other != cluster) {
+                match last_seen(&store, other, name).await {
+                    Ok(seen) if seen > end => later.push(other),
                     Err(error @ Error::Store(_)) => return Err(error.into()),
                     // An old archive may be under a key that is gone.
                     Ok(_) | Err(_) => {}
@@ -372,6 +370,16 @@ pub async fn lost(here: &impl Environment, name: &str) -> Result<Option<Source>,
             Err(Unrestorable::ArchiveFound { table: name.to_owned(), clusters })
         }
     }
+}
+
+/// When a cluster was last seen to have a table of this name. A rehearsal has made its table later than the original, but has
+/// ended earlier.
+async fn last_seen(store: &Store, cluster: ClusterId, name: &str) -> Result<UnixMillis, Error> {
+    let Some((table, _)) = lives(store, cluster, name).await?.pop() else {
+        return Ok(UnixMillis(0));
+    };
+    let last = store.archive.last_change(&ArchivedTable::of(cluster, &table)).await?;
+    Ok(last.map_or(table.created, |last| last.millis().max(table.created)))
 }
 
 /// The clusters of which a store has a table of this name.
