@@ -117,7 +117,9 @@ impl Overrides {
         source: &TableDescription,
         service: &ServiceInfo,
     ) -> Result<TableDefinition, ApiError> {
-        service.keys.allow(self.encryption.as_ref())?;
+        // The key of the source may have been removed since.
+        let encryption = self.encryption.as_ref().unwrap_or(&source.settings.encryption).clone();
+        service.keys.allow(Some(&encryption))?;
         let mode = self.mode.unwrap_or(match source.billing {
             Billing::Provisioned { .. } => BillingMode::Provisioned,
             Billing::PayPerRequest => BillingMode::PayPerRequest,
@@ -126,7 +128,6 @@ impl Overrides {
             return Err(invalid_request(MUST_OVERRIDE));
         }
         let own = (source.billing, source.settings.on_demand);
-        let encryption = self.encryption.as_ref().unwrap_or(&source.settings.encryption).clone();
         let mut draft = TableDraft {
             key_schema: elements(&(&source.key_schema).into()),
             mode,
