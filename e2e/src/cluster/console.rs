@@ -82,7 +82,7 @@ impl Cluster {
     }
 
     /// `stator-node admin` as a person beside the member says it.
-    fn console(&self, at: usize) -> Command {
+    pub fn console(&self, at: usize) -> Command {
         let mut command = Command::new(binary());
         command.args(["admin", "--config"]);
         command.arg(self.data(at).with_file_name("node.yaml"));

@@ -32,7 +32,13 @@ pub(crate) const ROUND: KeyAttribute = KeyAttribute::new("round", 'N');
 pub(crate) type Rounds = BTreeMap<u64, u64>;
 
 /// Puts the items with these partition keys, and notes that.
-async fn write(client: &Client, table: &str, keys: Range<u64>, round: u64, rounds: &mut Rounds) {
+pub(crate) async fn write(
+    client: &Client,
+    table: &str,
+    keys: Range<u64>,
+    round: u64,
+    rounds: &mut Rounds,
+) {
     for key in keys {
         let put = client.put_item().table_name(table).item(PK.name, number(key));
         let put = put.item(SK.name, number(0)).item(ROUND.name, number(round));
@@ -125,7 +131,7 @@ async fn read_backup(client: &Client, arn: &str, target: &str) -> Rounds {
 }
 
 /// All files in a folder and below it whose path has this text, in order.
-fn files(folder: &Path, part: &str) -> Vec<PathBuf> {
+pub(crate) fn files(folder: &Path, part: &str) -> Vec<PathBuf> {
     let paths = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
     let all = paths.flat_map(|path| if path.is_dir() { files(&path, part) } else { vec![path] });
     let mut found: Vec<_> = all.filter(|path| path.to_string_lossy().contains(part)).collect();

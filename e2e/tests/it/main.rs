@@ -9,6 +9,7 @@ mod cluster;
 mod costly;
 mod crash;
 mod damage;
+mod disasters;
 mod disk;
 mod encryption;
 mod errors;

@@ -10,10 +10,10 @@ use hyper::{Method, StatusCode};
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use stator_admin::api::{
-    AccessKeys, Backup, Backups, CheckArchive, Checked, Command, DeclareRemote, DeclareReplicas,
-    DeclareStore, DeclareTable, Id, Membership, NewAccessKey, NewBackup, Nodes, Partition,
-    Partitions, Refused, Regions, ReleaseTable, Replicas, Reset, ScaleUnits, SlowRequests, Status,
-    Store, Stores, Tables,
+    AccessKeys, Backup, Backups, CheckArchive, Checked, Clusters, Command, Contents, DeclareRemote,
+    DeclareReplicas, DeclareStore, DeclareTable, Id, Membership, NewAccessKey, NewBackup, Nodes,
+    Partition, Partitions, Refused, Regions, ReleaseTable, Replicas, Reset, RestoreArchived,
+    ScaleUnits, SlowRequests, Status, Store, Stores, Tables,
 };
 use stator_model::PartitionId;
 
@@ -156,6 +156,35 @@ impl Client {
     /// Takes one step of the check of an archive.
     pub async fn check_archive(&self, store: &str, step: &CheckArchive) -> Result<Checked, Error> {
         self.send(Method::POST, &format!("/v1/object-stores/{store}/check"), Some(step)).await
+    }
+
+    /// The clusters that have written to an object store.
+    pub async fn archived_clusters(&self, store: &str) -> Result<Clusters, Error> {
+        self.get(&format!("/v1/object-stores/{store}/clusters")).await
+    }
+
+    /// What an object store has of a cluster, page after page. `progress` sees what there is after each but the last.
+    pub async fn contents(
+        &self,
+        store: &str,
+        cluster: &str,
+        progress: impl Fn(&Contents),
+    ) -> Result<Contents, Error> {
+        let path = format!("/v1/object-stores/{store}/clusters/{cluster}");
+        let mut all: Contents = self.get(&path).await?;
+        while let Some(next) = all.next.take() {
+            progress(&all);
+            let page: Contents = self.get(&format!("{path}?after={next}")).await?;
+            all.tables.extend(page.tables);
+            all.backups.extend(page.backups);
+            all.next = page.next;
+        }
+        Ok(all)
+    }
+
+    /// Takes a step of bringing a table of a lost cluster back.
+    pub async fn restore_archived(&self, name: &str, step: &RestoreArchived) -> Result<(), Error> {
+        self.order(Method::POST, &format!("/v1/tables/{name}/restore"), Some(step)).await
     }
 
     /// All backups, page after page.

@@ -18,6 +18,9 @@
 //! | `DELETE /v1/object-stores/NAME` | `{}`, once it is decided; also if there is no such store |
 //! | `GET /v1/object-stores/NAME/backups/BACKUP-NAME` | [`Backups`] of this name that objects asked for, also in other clusters |
 //! | `POST /v1/object-stores/NAME/check` with a [`CheckArchive`] | [`Checked`], after some seconds |
+//! | `GET /v1/object-stores/NAME/clusters` | [`Clusters`] |
+//! | `GET /v1/object-stores/NAME/clusters/ID`, `?after=NEXT` | [`Contents`], a page of them, after some seconds |
+//! | `POST /v1/tables/NAME/restore` with a [`RestoreArchived`] | `{}`, once it is decided |
 //! | `GET /v1/backups`, `?after=ID`, `/v1/backups/ID` | [`Backups`], a page of them, or a [`Backup`] |
 //! | `POST /v1/backups` with a [`NewBackup`] | the [`Backup`], once it is begun |
 //! | `DELETE /v1/backups/ID` | `{}`, once it is decided; also if there is no such backup |
@@ -48,6 +51,7 @@ mod access_key;
 mod backup;
 mod check;
 mod command;
+mod contents;
 mod id;
 mod object_store;
 mod refused;
@@ -66,6 +70,10 @@ pub use backup::{
 };
 pub use check::{CheckArchive, CheckPosition, Checked, Promise};
 pub use command::{Cancel, Command, Lead, Move, Prefer, RaiseLevel, Remove, SetState, Split};
+pub use contents::{
+    ArchivedState, ArchivedTable, Clusters, Contents, Instants, Inventory, InventoryTable,
+    RestoreArchived, RestoreStep,
+};
 pub use id::{Id, IdError, Named};
 pub use object_store::{
     DeclareStore, RECOVER_NOTHING, Store, StoreSettings, Stores, UploadLimits, is_credential_of,

@@ -18,6 +18,7 @@
 //! knows a server, Kubernetes' API or the catalog.
 
 pub mod api;
+pub mod cluster_restore;
 mod describe;
 mod document;
 mod error;

@@ -26,6 +26,7 @@ mod bucket;
 mod check;
 mod cover;
 mod error;
+mod inventory;
 mod keys;
 mod log;
 mod names;

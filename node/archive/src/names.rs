@@ -5,6 +5,7 @@
 //! CLUSTER/nodes/NODE                                      the process that writes as this node
 //! CLUSTER/stores/NAME                                     empty: the cluster knows this place as the store of that name
 //! CLUSTER/keys/KEY                                        a data key, encrypted under a key of the ring
+//! CLUSTER/inventory/INDEX                                 what the catalog had at that index of its log; the highest counts
 //! CLUSTER/backups/BACKUP                                  the record of a backup
 //! CLUSTER/tables/NAME/ID/about/VERSION                    the description of the table
 //! CLUSTER/tables/NAME/ID/log/HOUR/AFTER-UNTIL-UNIQUE.pack or .rolled

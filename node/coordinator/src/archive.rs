@@ -5,7 +5,7 @@
 //! | packs of changes, and bases | the leaders of a table's partitions | `packs`, `bases` |
 //! | whether the store has what is promised | the leader of the catalog | `promises`, `losses` |
 //! | how far all of them are | any node, which asks them | `status` |
-//! | backups, roll-up, retention, new keys | the leader of the catalog | [`backups`], `housekeeping` |
+//! | backups, roll-up, retention, new keys, the inventory | the leader of the catalog | [`backups`], `housekeeping`, `inventory` |
 //! | whether an instant can be restored | the node that makes the new table | `source` |
 //! | the restore | the leaders of the new table's partitions | `restore` |
 //!
@@ -15,6 +15,7 @@
 pub mod backups;
 mod bases;
 mod housekeeping;
+mod inventory;
 mod load;
 mod losses;
 mod moves;
@@ -38,6 +39,7 @@ use stator_model::{BackupId, PartitionId, TableId, UnixMillis};
 use stator_replica::Published;
 
 pub use self::housekeeping::{keep_house, needs};
+pub(crate) use self::inventory::inventory;
 pub use self::load::{is_indexed, load};
 pub(crate) use self::moves::{Unmoved, check_move};
 pub(crate) use self::period::period;
@@ -46,6 +48,7 @@ pub(crate) use self::promises::{promised_tables, promises};
 pub use self::question::answer;
 pub use self::restore::Report;
 pub use self::source::{Source, Unrestorable, Wanted, find, lost};
+pub(crate) use self::source::{by_id, described, recorded};
 pub use self::state::Archives;
 pub use self::status::{Behind, Freshness, Window, window};
 pub use self::stores::{Store, StoreError, store, stores};
@@ -87,6 +90,8 @@ pub enum Work {
     Housekeeping,
     /// Stores the data keys of this node again if a bucket loses them.
     Keys,
+    /// Keeps the inventory of the cluster in its archive.
+    Inventory,
 }
 
 /// All that a node has to do now.
@@ -106,6 +111,7 @@ pub fn to_do(picture: &Published) -> Vec<Work> {
         work.extend(picture.catalog.backups_under_way().map(|backup| Work::Backup(backup.id)));
         work.push(Work::Housekeeping);
     }
+    work.extend(inventory::is_wanted(picture).then_some(Work::Inventory));
     if picture.catalog.object_stores().any(|store| !store.keys.0.is_empty()) {
         work.push(Work::Keys);
     }
@@ -123,6 +129,7 @@ pub async fn run(here: &impl Environment, work: Work) {
         Work::Restore(partition) => restore::run(here, partition).await,
         Work::Backup(id) => backups::complete(here, id).await,
         Work::Housekeeping => housekeeping::run(here).await,
+        Work::Inventory => inventory::run(here).await,
         Work::Keys => stores::keep_keys(here).await,
     }
 }

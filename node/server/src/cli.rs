@@ -15,7 +15,9 @@ mod regions;
 mod sidecar;
 
 pub use admin::{AccessKeyCommand, Admin, AdminCommand, GrantOptions};
-pub use archive::{ArchiveCommand, BackupCommand, PutStore, RestoreCommand, StoreCommand};
+pub use archive::{
+    ArchiveCommand, BackupCommand, LostCluster, PutStore, RestoreCommand, StoreCommand,
+};
 pub use recover::Recover;
 pub use regions::RegionCommand;
 pub use sidecar::{Endpoint, Sidecar};

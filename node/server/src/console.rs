@@ -5,6 +5,8 @@
 
 mod access_key;
 mod archive;
+mod cluster_restore;
+mod contents;
 mod drain;
 mod error;
 mod find;
@@ -53,9 +55,14 @@ pub(crate) fn run(options: &Admin) -> ExitCode {
 }
 
 fn fail(error: &dyn std::error::Error, code: u8) -> ExitCode {
-    // Standard error may be closed.
-    let _ = writeln!(io::stderr(), "stator-node: {error}");
+    report(&format!("stator-node: {error}"));
     ExitCode::from(code)
+}
+
+/// Prints progress or a problem, apart from the answer.
+fn report(line: &str) {
+    // Standard error may be closed.
+    let _ = writeln!(io::stderr(), "{line}");
 }
 
 /// A name or an id, if it can stand in the path of a request.
@@ -165,7 +172,7 @@ impl Console {
             AdminCommand::AccessKey(command) => return self.access_key(command).await,
             AdminCommand::ObjectStore(command) => return self.object_store(command).await,
             AdminCommand::Backup(command) => self.backup(command).await?,
-            AdminCommand::Restore(command) => self.restore(command).await?,
+            AdminCommand::Restore(command) => return self.restore(command).await,
             AdminCommand::Region(command) => self.region(command).await?,
             AdminCommand::Replicas { table, detach } => {
                 self.replicas(table, detach.as_deref()).await?
@@ -223,7 +230,7 @@ impl Console {
     async fn lost(&self, name: &str, sure: bool) -> Result<ExitCode, Error> {
         let node = self.node(name).await?;
         if !sure {
-            let _ = writeln!(io::stderr(), "{}", show::meaning_of_lost(&node));
+            report(&show::meaning_of_lost(&node));
             return Ok(ExitCode::from(EXIT_USAGE));
         }
         self.set_state(&node, NodeState::Lost).await?;

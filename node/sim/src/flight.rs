@@ -197,7 +197,10 @@ impl Purpose {
     pub const fn is_endless(self) -> bool {
         matches!(
             self,
-            Self::Feed(..) | Self::Archive(Work::Upload(_) | Work::Housekeeping | Work::Keys)
+            Self::Feed(..)
+                | Self::Archive(
+                    Work::Upload(_) | Work::Housekeeping | Work::Keys | Work::Inventory
+                )
         )
     }
 }

@@ -29,6 +29,12 @@ pub struct Backup {
     pub name: String,
     /// The name of its table.
     pub table: String,
+    /// The id of that table.
+    #[serde(default)]
+    pub table_id: String,
+    /// Whether the table left it when it was deleted.
+    #[serde(default)]
+    pub of_deleted_table: bool,
     /// The cluster that made it.
     pub cluster: String,
     /// The name of the object store that holds it.

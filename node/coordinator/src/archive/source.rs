@@ -214,8 +214,7 @@ pub async fn find(here: &impl Environment, wanted: Wanted) -> Result<Source, Unr
         }
         Wanted::ArchivedBackup { store: name, cluster, id } => {
             let store = store(here, &name)?;
-            let backup = decode_backup(id, &store.archive.backup(cluster, id).await?);
-            let backup = backup.map_err(|_| senseless(format!("{cluster}/backups/{id}")))?;
+            let backup = recorded(&store, cluster, id).await?;
             of_backup(here, &store, cluster, &backup).await
         }
     }
@@ -316,6 +315,43 @@ async fn archived(
         .await
 }
 
+/// A table that a store has, known by its id, at any instant.
+pub(crate) async fn by_id(
+    here: &impl Environment,
+    store: &Store,
+    table: &ArchivedTable,
+    until: Until,
+) -> Result<Source, Unrestorable> {
+    let (described, size) = described(store, table).await?;
+    let moment = match until {
+        Until::At(instant) => instant.millis(),
+        Until::End => UnixMillis::default(),
+    };
+    Source::new(store, table.cluster, (Arc::new(described), size), until, moment)
+        .checked(here, store)
+        .await
+}
+
+/// A table as it was archived last.
+pub(crate) async fn described(
+    store: &Store,
+    table: &ArchivedTable,
+) -> Result<(TableDescription, TableSize), Error> {
+    let ArchivedTable { cluster, name, id } = table;
+    let about = decode_about(&store.archive.about(table).await?);
+    about.map_err(|_| senseless(format!("{cluster}/tables/{name}/{id}/about")))
+}
+
+/// A backup as a store has its record.
+pub(crate) async fn recorded(
+    store: &Store,
+    cluster: ClusterId,
+    id: BackupId,
+) -> Result<Backup, Error> {
+    let backup = decode_backup(id, &store.archive.backup(cluster, id).await?);
+    backup.map_err(|_| senseless(format!("{cluster}/backups/{id}")))
+}
+
 /// The tables of this name that a cluster has archived, the oldest first.
 async fn lives(
     store: &Store,
@@ -324,10 +360,7 @@ async fn lives(
 ) -> Result<Vec<(TableDescription, TableSize)>, Error> {
     let mut lives = Vec::new();
     for table in store.archive.tables(cluster, name).await? {
-        let about = decode_about(&store.archive.about(&table).await?);
-        lives.push(
-            about.map_err(|_| senseless(format!("{cluster}/tables/{name}/{}/about", table.id)))?,
-        );
+        lives.push(described(store, &table).await?);
     }
     lives.sort_by_key(|(table, _)| table.created);
     Ok(lives)

@@ -4,16 +4,16 @@ use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stator_admin::api::{ARCHIVE_LEVEL, DeclareStore, Failure, NewBackup, Reason};
+use stator_admin::api::{ARCHIVE_LEVEL, DeclareStore, Failure, NewBackup, Reason, RestoreArchived};
 use stator_admin::{Problem, Violation};
 use stator_catalog::{ArchiveCommand, Catalog, Command, FeatureLevel};
-use stator_model::{BackupKind, DEFAULT_STORE, UnixMillis};
+use stator_model::{BackupKind, DEFAULT_STORE, PartitionId, UnixMillis};
 
-use super::{Answer, backups, decide, decided, not_leader, refused, stores};
+use super::{Answer, backups, decide, decided, not_leader, refused, restore_archived, stores};
 use crate::archive::agreed;
 use crate::archive::backups::{BackupOrder, create};
-use crate::tables::NotMade;
-use crate::{Environment, within};
+use crate::tables::{NotMade, leads_catalog};
+use crate::{Environment, leader_of, within};
 
 const _: () = assert!(ARCHIVE_LEVEL == FeatureLevel::ARCHIVE.get());
 
@@ -31,6 +31,8 @@ pub enum ArchiveOrder {
     DeleteBackup(String),
     /// The restore into the table of this name is to be given up.
     CancelRestore(String),
+    /// The table of this name is to come back from a lost cluster.
+    RestoreArchived(String, RestoreArchived),
 }
 
 /// As the log has it: short, and without secrets.
@@ -42,6 +44,9 @@ impl fmt::Display for ArchiveOrder {
             Self::CreateBackup(new) => write!(f, "backup {:?} of table {:?}", new.name, new.table),
             Self::DeleteBackup(id) => write!(f, "backup {id:?} is to be deleted"),
             Self::CancelRestore(name) => write!(f, "the restore into {name:?} is to be given up"),
+            Self::RestoreArchived(name, RestoreArchived { cluster, step, .. }) => {
+                write!(f, "table {name:?} is to be restored from cluster {cluster:?}: {step:?}")
+            }
         }
     }
 }
@@ -57,6 +62,9 @@ pub(super) async fn carry_out(
         ArchiveOrder::PutStore(name, declared) => stores::put(here, name, declared).await,
         ArchiveOrder::DeleteStore(name) => Ok(ArchiveCommand::DeleteStore(name.clone())),
         ArchiveOrder::CreateBackup(new) => return begin(here, new, deadline).await,
+        ArchiveOrder::RestoreArchived(name, step) => {
+            return restore(here, name, step, deadline).await;
+        }
         ArchiveOrder::DeleteBackup(id) => {
             backups::id(id).inspect(|id| deleted = Some(*id)).map(ArchiveCommand::DeleteBackup)
         }
@@ -69,6 +77,23 @@ pub(super) async fn carry_out(
     let is_so = |catalog: &Catalog| deleted.is_some_and(|id| catalog.backup(id).is_none());
     match command {
         Ok(command) => decide(here, Command::Archive(command), is_so, deadline).await,
+        Err(failure) => Answer::Refused(failure),
+    }
+}
+
+async fn restore(
+    here: &impl Environment,
+    name: &str,
+    step: &RestoreArchived,
+    deadline: Duration,
+) -> Answer {
+    // What is done already is taken from the catalog: not from one that is behind.
+    if !leads_catalog(here, deadline).await {
+        return not_leader(here, leader_of(here, PartitionId::CATALOG));
+    }
+    match restore_archived::command(here, name, step).await {
+        Ok(Some(command)) => decide(here, command, |_| false, deadline).await,
+        Ok(None) => decided(here),
         Err(failure) => Answer::Refused(failure),
     }
 }

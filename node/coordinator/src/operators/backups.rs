@@ -119,7 +119,7 @@ fn own(
     })
 }
 
-fn describe(backup: &Backup, cluster: ClusterId) -> api::Backup {
+pub(super) fn describe(backup: &Backup, cluster: ClusterId) -> api::Backup {
     let (status, failure) = match &backup.state {
         BackupState::Begun | BackupState::Fixed(_) => (BackupStatus::Creating, None),
         BackupState::Available(_) if backup.damage.is_none() => (BackupStatus::Available, None),
@@ -131,6 +131,8 @@ fn describe(backup: &Backup, cluster: ClusterId) -> api::Backup {
         arn: None,
         name: backup.name.clone(),
         table: backup.table.name.clone(),
+        table_id: backup.table.id.to_string(),
+        of_deleted_table: backup.kind == BackupKind::System,
         cluster: cluster.to_string(),
         object_store: backup.store.clone(),
         object: match &backup.kind {

@@ -86,7 +86,7 @@ fn wanted(here: &impl Environment, named: &RestoreSource) -> Result<Wanted, Fail
     Ok(Wanted::PointInTime { table: table.ok_or_else(missing)?, at })
 }
 
-fn failure(error: Unrestorable) -> Failure {
+pub(super) fn failure(error: Unrestorable) -> Failure {
     let reason = match &error {
         Unrestorable::ArchiveFound { .. } => Reason::ArchiveFound,
         Unrestorable::Store(_) | Unrestorable::Archive(Error::Store(_)) => Reason::StoreUnavailable,

@@ -84,6 +84,27 @@ pub enum BackupCommand {
 /// The commands about restores.
 #[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
 pub enum RestoreCommand {
+    /// Bring the tables of a lost cluster back, with their settings
+    ///
+    /// Tables with point-in-time recovery come back at one instant, with whole transactions; others from their last backup. Items do not
+    /// expire until `restore release-expiry`. If the command is interrupted, run it again as it was. The exit code is 1 if a table does
+    /// not come back, and 2 if the instant needs --accept-loss.
+    Cluster {
+        /// The cluster and its tables.
+        #[command(flatten)]
+        lost: LostCluster,
+        /// Show what would come back, and change nothing
+        #[arg(long)]
+        dry_run: bool,
+        /// Restore all that the archive has of each table, though the last transactions may be incomplete
+        #[arg(long)]
+        latest: bool,
+        /// Take the common instant even if that gives up more than a minute of changes, or some tables lack it
+        #[arg(long, conflicts_with = "latest")]
+        accept_loss: bool,
+    },
+    /// Enable the time to live of the tables that `restore cluster` has brought back
+    ReleaseExpiry(LostCluster),
     /// Give up a restore or an import, and delete the table that it fills
     Cancel {
         /// The table
@@ -91,9 +112,32 @@ pub enum RestoreCommand {
     },
 }
 
+/// Which tables of a lost cluster a command is about.
+#[derive(Clone, Debug, PartialEq, Eq, Args)]
+pub struct LostCluster {
+    /// The id of the lost cluster, as `archive list` shows it
+    #[arg(value_name = "ID")]
+    pub cluster: String,
+    /// Only this table; may be repeated [default: all]
+    #[arg(long = "table", value_name = "NAME")]
+    pub tables: Vec<String>,
+    /// The object store that has its archive
+    #[arg(long, value_name = "NAME", default_value = "default")]
+    pub object_store: String,
+}
+
 /// The commands about the archive.
 #[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
 pub enum ArchiveCommand {
+    /// Show the clusters that a store has, their tables and backups, and what can be restored
+    List {
+        /// The object store
+        #[arg(long, value_name = "NAME", default_value = "default")]
+        object_store: String,
+        /// The id of the cluster [default: all]
+        #[arg(long, value_name = "ID")]
+        cluster: Option<String>,
+    },
     /// Read all objects back, and show which are damaged or missing, and what can be restored
     ///
     /// It changes nothing. The exit code is 1 if an object is damaged or missing, or if a backup or a window of recovery

@@ -1,16 +1,17 @@
 //! Backups, restores and the check of an archive on the command line.
 
-use std::io::{self, Write};
 use std::process::ExitCode;
 
 use stator_admin::api::{
     Backup, Behind, CheckArchive, CheckPosition, Checked, NewBackup, Period, Promise, Recovery,
     Restoring, Table,
 };
+use stator_admin::cluster_restore::Goal;
 use stator_model::UnixMillis;
 
+use super::cluster_restore::Mode;
 use super::error::Error;
-use super::{Console, EXIT_FAILED, plain, show};
+use super::{Console, EXIT_FAILED, plain, report, show};
 use crate::cli::{ArchiveCommand, BackupCommand, RestoreCommand};
 use crate::random;
 
@@ -40,20 +41,44 @@ impl Console {
         Ok(())
     }
 
-    pub(super) async fn restore(&self, command: &RestoreCommand) -> Result<(), Error> {
-        let RestoreCommand::Cancel { table } = command;
-        self.client.cancel_restore(plain(table)?).await?;
-        self.done(|| format!("{table} is being deleted"));
-        Ok(())
+    pub(super) async fn restore(&self, command: &RestoreCommand) -> Result<ExitCode, Error> {
+        match command {
+            RestoreCommand::Cancel { table } => {
+                self.client.cancel_restore(plain(table)?).await?;
+                self.done(|| format!("{table} is being deleted"));
+                Ok(ExitCode::SUCCESS)
+            }
+            RestoreCommand::Cluster { lost, dry_run, latest, accept_loss } => {
+                let goal = if *latest { Goal::Latest } else { Goal::CommonInstant };
+                let mode = match (dry_run, accept_loss) {
+                    (true, _) => Mode::DryRun,
+                    (false, true) => Mode::AcceptLoss,
+                    (false, false) => Mode::Careful,
+                };
+                self.restore_cluster(lost, goal, mode).await
+            }
+            RestoreCommand::ReleaseExpiry(lost) => self.release_expiry(lost).await,
+        }
+    }
+
+    pub(super) async fn archive(&self, command: &ArchiveCommand) -> Result<ExitCode, Error> {
+        match command {
+            ArchiveCommand::List { object_store, cluster } => {
+                self.list_archive(plain(object_store)?, cluster.as_deref()).await
+            }
+            ArchiveCommand::Check { table, object_store, cluster } => {
+                let step =
+                    CheckArchive { cluster: cluster.clone(), table: table.clone(), after: None };
+                self.check_archive(plain(object_store)?, step).await
+            }
+        }
     }
 
     /// Prints the findings of each table when it is done, and progress to standard error until then.
-    pub(super) async fn archive(&self, command: &ArchiveCommand) -> Result<ExitCode, Error> {
-        let ArchiveCommand::Check { table, object_store, cluster } = command;
-        let mut step = CheckArchive { cluster: cluster.clone(), table: table.clone(), after: None };
+    async fn check_archive(&self, store: &str, mut step: CheckArchive) -> Result<ExitCode, Error> {
         let (mut sum, mut is_damaged) = (Checked::default(), false);
         loop {
-            let found = self.client.check_archive(plain(object_store)?, &step).await?;
+            let found = self.client.check_archive(store, &step).await?;
             let Some(position) = found.position.clone() else { break };
             let mut unreadable = [sum.unreadable, found.unreadable].concat();
             unreadable.sort();
@@ -61,8 +86,7 @@ impl Console {
             let (objects, bytes) = (sum.objects + found.objects, sum.bytes + found.bytes);
             sum = Checked { objects, bytes, unreadable, ..found };
             if position.object.is_some() {
-                // Standard error may be closed.
-                let _ = writeln!(io::stderr(), "{}: {objects} objects so far", position.table);
+                report(&format!("{}: {objects} objects so far", position.table));
             } else {
                 let done = std::mem::take(&mut sum);
                 is_damaged |= !done.unreadable.is_empty();
@@ -99,7 +123,7 @@ fn promise(Promise { backup, problem }: &Promise) -> String {
     }
 }
 
-fn backups(backups: &[Backup]) -> String {
+pub(super) fn backups(backups: &[Backup]) -> String {
     let head = ["ID", "NAME", "TABLE", "STORE", "CREATED", "EXPIRES", "ITEMS", "BYTES", "STATUS"];
     let row = |it: &Backup| {
         let why = it.failure.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
@@ -151,6 +175,6 @@ fn restore(restore: &Restoring, partitions: usize) -> String {
     )
 }
 
-fn period(Period { from, to }: Period) -> String {
+pub(super) fn period(Period { from, to }: Period) -> String {
     format!("from {} to {}", UnixMillis(from), UnixMillis(to))
 }

@@ -4,6 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use stator_admin::api::Id;
+use stator_admin::cluster_restore::UnknownTable;
 use stator_admin_client::Error as RequestError;
 use stator_catalog::AccessKeyError;
 use stator_model::PartitionId;
@@ -36,6 +37,12 @@ pub(super) enum Error {
     NoName(String),
     #[error("the object store has no archive of such a table from this cluster")]
     NoArchive,
+    #[error(
+        "the object store has no table of cluster {0}: `stator-node admin archive list` shows what it has"
+    )]
+    NoCluster(String),
+    #[error("{0}: `stator-node admin archive list` shows its tables")]
+    UnknownTable(#[from] UnknownTable),
     #[error("there is no node {0:?}: `stator-node admin nodes` lists them")]
     NoNode(String),
     #[error(

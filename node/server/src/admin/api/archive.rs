@@ -5,10 +5,10 @@ use axum::extract::{Path, RawQuery, Request, State};
 use axum::response::Response;
 use axum::routing::{get, post};
 use stator_admin::api::{Failure, NewBackup};
-use stator_coordinator::operators::{ArchiveOrder, Order, backups, check, stores};
+use stator_coordinator::operators::{ArchiveOrder, Order, backups, check, contents, stores};
 
 use super::{
-    BODY_BYTES, Done, NodeLink, TABLE_BYTES, after, answer, bad, have_done, node, read,
+    BODY_BYTES, Done, NodeLink, TABLE_BYTES, after, answer, bad, carry_out, have_done, node, read,
     refuse_pages,
 };
 
@@ -18,6 +18,9 @@ pub(super) fn router() -> Router<NodeLink> {
         .route("/v1/object-stores/{name}", get(store).put(put_store).delete(delete_store))
         .route("/v1/object-stores/{name}/check", post(check_step))
         .route("/v1/object-stores/{name}/backups/{backup}", get(backups_named))
+        .route("/v1/object-stores/{name}/clusters", get(clusters))
+        .route("/v1/object-stores/{name}/clusters/{id}", get(cluster_contents))
+        .route("/v1/tables/{name}/restore", post(restore))
         .route("/v1/backups", get(all_backups).post(create_backup))
         .route("/v1/backups/{id}", get(backup).delete(delete_backup))
         .route("/v1/tables/{name}/cancel-restore", post(cancel_restore))
@@ -63,6 +66,31 @@ async fn check_step(
         check::step(&*node(&link)?, &name, &step).await
     };
     answer(step.await)
+}
+
+async fn clusters(State(link): State<NodeLink>, Path(name): Path<String>) -> Response {
+    answer(async { contents::clusters(&*node(&link)?, &name).await }.await)
+}
+
+async fn cluster_contents(
+    State(link): State<NodeLink>,
+    Path((name, id)): Path<(String, String)>,
+    RawQuery(query): RawQuery,
+) -> Response {
+    let page = async {
+        let after = after(query.as_deref(), "table.orders")?;
+        contents::page(&*node(&link)?, &name, &id, after).await
+    };
+    answer(page.await)
+}
+
+async fn restore(
+    State(link): State<NodeLink>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Response {
+    let order = |step| Order::Backups(ArchiveOrder::RestoreArchived(name, step));
+    answer(carry_out(&link, request, BODY_BYTES, order).await)
 }
 
 async fn backups_named(

@@ -1,0 +1,63 @@
+//! Backups on an operator's bad day. The store is a folder, unless a test says otherwise.
+
+#![expect(
+    clippy::indexing_slicing,
+    clippy::unwrap_used,
+    reason = "answers are JSON, and a test is to fail if one has another shape"
+)]
+
+mod lost_cluster;
+
+use std::path::Path;
+use std::time::Duration;
+
+use serde_json::Value;
+use stator_e2e::cluster::Cluster;
+use stator_e2e::wait::until_ok;
+
+const LIMIT: Duration = Duration::from_secs(60);
+const CONFIGURATION: &str = "shutdownDelaySeconds: 0\nintervals: {archive: 1s}\n";
+
+/// What a command has printed as JSON, line by line, and how it ended.
+#[derive(Debug)]
+struct Said {
+    code: Option<i32>,
+    lines: Vec<Value>,
+    complaints: String,
+}
+
+/// The id of a cluster.
+fn id(number: u64) -> String {
+    format!("c{number:031x}")
+}
+
+async fn run(cluster: &Cluster, command: &str) -> Said {
+    let output = cluster.console(0).arg("--json").args(command.split_whitespace()).output().await;
+    let output = output.unwrap();
+    let lines = serde_json::Deserializer::from_slice(&output.stdout).into_iter();
+    let complaints = String::from_utf8_lossy(&output.stderr).into_owned();
+    Said { code: output.status.code(), lines: lines.map(Result::unwrap).collect(), complaints }
+}
+
+/// The command that declares a folder as a store.
+fn put_store(name: &str, folder: &Path) -> String {
+    format!("object-store put {name} file://{} --upload-every 1s", folder.display())
+}
+
+/// Makes a backup, and returns its id once it is available.
+async fn back_up(cluster: &Cluster, table: &str) -> String {
+    let begun = cluster.admin(0, &format!("backup create {table} nightly")).await;
+    let id = begun["id"].as_str().unwrap();
+    until_status(cluster, id, "AVAILABLE").await;
+    id.to_owned()
+}
+
+async fn until_status(cluster: &Cluster, backup: &str, status: &str) {
+    until_ok(LIMIT, async || {
+        let all = cluster.admin(0, "backup list").await;
+        let mut backups = all["backups"].as_array().unwrap().iter();
+        let is_so = backups.any(|it| it["id"] == backup && it["status"] == status);
+        is_so.then_some(()).ok_or_else(|| format!("{backup} is not {status}: {all}"))
+    })
+    .await;
+}

@@ -1,0 +1,126 @@
+//! Keeps the inventory of this cluster in its archive: a version byte and a protobuf message.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use prost::Message;
+use stator_admin::api;
+use stator_archive::Error;
+use stator_catalog::{Catalog, FeatureLevel};
+use stator_model::{ClusterId, DEFAULT_STORE, LogIndex, PartitionId, TableStatus};
+use stator_replica::Published;
+
+use super::{Store, leads, store};
+use crate::{Environment, Noted};
+
+const VERSION: u8 = 1;
+/// How often the catalog is compared with what was stored.
+const LOOK_EVERY: Duration = Duration::from_secs(2);
+
+#[derive(Clone, PartialEq, Message)]
+struct Inventory {
+    #[prost(message, repeated, tag = "1")]
+    tables: Vec<Table>,
+    #[prost(string, repeated, tag = "2")]
+    access_keys: Vec<String>,
+    #[prost(string, repeated, tag = "3")]
+    regions: Vec<String>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct Table {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(string, tag = "2")]
+    id: String,
+    #[prost(bool, tag = "3")]
+    has_recovery: bool,
+}
+
+/// Whether this node has to keep the inventory: it leads the catalog of a cluster that has anything in its archive.
+pub(super) fn is_wanted(picture: &Published) -> bool {
+    let catalog = &picture.catalog;
+    leads(picture, PartitionId::CATALOG)
+        && catalog.meta().is_some_and(|meta| meta.level >= FeatureLevel::VERIFIED_BACKUPS)
+        && (catalog.backups().next().is_some() || catalog.tables().any(|it| it.archiving.is_some()))
+}
+
+/// Stores the inventory when it or the store changes, and now and then in case the bucket has lost it.
+pub(super) async fn run(here: &impl Environment) {
+    let (mut stored, mut due, mut is_failing) = (None, here.now(), false);
+    while here.view(is_wanted) {
+        if let Ok(store) = store(here, DEFAULT_STORE) {
+            let (index, inventory) = here.view(|picture| (picture.index, encode(&picture.catalog)));
+            let current = Some((store.declared.clone(), inventory.clone()));
+            if stored != current || here.now() >= due {
+                let outcome = put(here, &store, index, inventory).await;
+                if let Some(error) = outcome.as_ref().err().filter(|_| !is_failing) {
+                    let (about, why) = (DEFAULT_STORE.to_owned(), error.to_string());
+                    here.note(Noted::HousekeepingFailed { about, why });
+                }
+                is_failing = outcome.is_err();
+                stored = current.filter(|_| !is_failing);
+                due = here.now() + here.settings().archive.housekeeping_every;
+            }
+        }
+        here.sleep(LOOK_EVERY).await;
+    }
+}
+
+async fn put(
+    here: &impl Environment,
+    store: &Store,
+    index: LogIndex,
+    inventory: Bytes,
+) -> Result<(), Error> {
+    store.claim(here).await?;
+    store.archive.put_inventory(index, inventory).await
+}
+
+/// The last inventory of a cluster, if a store has one that this release can read.
+pub(crate) async fn inventory(
+    store: &Store,
+    cluster: ClusterId,
+) -> Result<Option<api::Inventory>, Error> {
+    Ok(store.archive.inventory(cluster).await?.and_then(|bytes| decode(&bytes)))
+}
+
+fn encode(catalog: &Catalog) -> Bytes {
+    let tables = catalog.tables().filter(|it| it.status != TableStatus::Deleting).map(|it| Table {
+        name: it.name.clone(),
+        id: it.id.to_string(),
+        has_recovery: it.settings.recovery.is_some(),
+    });
+    let names = catalog.access_keys().map(|it| it.grant.name.clone().unwrap_or(it.id.to_string()));
+    let mut access_keys: Vec<_> = names.collect();
+    access_keys.sort();
+    access_keys.dedup();
+    let regions = catalog.remote_clusters().map(|it| it.region.clone()).collect();
+    let inventory = Inventory { tables: tables.collect(), access_keys, regions };
+    [&[VERSION][..], &inventory.encode_to_vec()].concat().into()
+}
+
+fn decode(bytes: &[u8]) -> Option<api::Inventory> {
+    let Inventory { tables, access_keys, regions } =
+        Inventory::decode(bytes.strip_prefix(&[VERSION])?).ok()?;
+    let table = |Table { name, id, has_recovery }| api::InventoryTable { name, id, has_recovery };
+    Some(api::Inventory { tables: tables.into_iter().map(table).collect(), access_keys, regions })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_bytes_never_change() {
+        let golden = b"\x01\x0a\x08\x0a\x01t\x12\x01i\x18\x01\x12\x01k\x1a\x01r";
+        let table = api::InventoryTable { name: "t".into(), id: "i".into(), has_recovery: true };
+        let (access_keys, regions) = (vec!["k".to_owned()], vec!["r".to_owned()]);
+        assert_eq!(
+            decode(golden),
+            Some(api::Inventory { tables: vec![table], access_keys, regions })
+        );
+        assert_eq!(decode(&encode(&Catalog::default())), Some(api::Inventory::default()));
+        assert_eq!(decode(b"\x02"), None);
+    }
+}
