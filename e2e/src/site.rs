@@ -59,6 +59,8 @@ pub struct Site {
     host: Option<String>,
     /// Another binary than the one under test.
     program: Option<PathBuf>,
+    /// Where its processes run, if not where the test does.
+    working_folder: Option<PathBuf>,
     arguments: Vec<OsString>,
     variables: Vec<(&'static str, OsString)>,
 }
@@ -130,7 +132,15 @@ impl Site {
             .expect("a temporary directory can be made");
         let path = dir.path().to_path_buf();
         let (arguments, variables) = (Vec::new(), Vec::new());
-        Self { dir: Some(dir), path, host: None, program: None, arguments, variables }
+        Self {
+            dir: Some(dir),
+            path,
+            host: None,
+            program: None,
+            working_folder: None,
+            arguments,
+            variables,
+        }
     }
 
     /// Gives processes that start from now on one argument more.
@@ -151,6 +161,11 @@ impl Site {
     /// Has processes that start from now on run this program; `None`: the binary under test.
     pub fn run(&mut self, program: Option<PathBuf>) {
         self.program = program;
+    }
+
+    /// Has processes that start from now on run in this folder.
+    pub fn work_in(&mut self, folder: PathBuf) {
+        self.working_folder = Some(folder);
     }
 
     /// Where the test may put files of its own, under names other than `data`, `node.yaml` and
@@ -193,6 +208,9 @@ impl Site {
                 command
             }
         };
+        if let Some(folder) = &self.working_folder {
+            command.current_dir(folder);
+        }
         let mut child = command
             .args(&self.arguments)
             .envs(self.variables.iter().cloned())

@@ -123,7 +123,7 @@ async fn until_available(client: &Client, arn: &str) {
 }
 
 /// Restores a backup into a new table, and reads that.
-async fn read_backup(client: &Client, arn: &str, target: &str) -> Rounds {
+pub(crate) async fn read_backup(client: &Client, arn: &str, target: &str) -> Rounds {
     let restore = client.restore_table_from_backup().backup_arn(arn).target_table_name(target);
     restore.send().await.expect("the backup can be restored");
     until_active(client, target).await;

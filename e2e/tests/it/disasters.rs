@@ -6,7 +6,11 @@
     reason = "answers are JSON, and a test is to fail if one has another shape"
 )]
 
+mod damage;
+mod loads;
 mod lost_cluster;
+mod random_steps;
+mod typing_errors;
 
 use std::path::Path;
 use std::time::Duration;

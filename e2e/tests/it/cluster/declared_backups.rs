@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use aws_sdk_dynamodb::types::AttributeValue;
 use serde_json::{Value, json};
-use stator_e2e::cluster::Cluster;
+use stator_e2e::cluster::{CLUSTER, Cluster};
 use stator_e2e::wait::eventually;
 
 use super::NODES;
@@ -135,6 +135,30 @@ async fn stores_backups_and_restores_are_declared_at_any_node() {
     assert!(checked["unreadable"].to_string().contains(name), "{checked}");
     assert!(cluster.try_admin(1, "archive check orders").await.is_err());
     cluster.assert_sound();
+}
+
+#[tokio::test]
+async fn a_rehearsal_does_not_change_what_a_later_recovery_picks() {
+    let folder = tempfile::tempdir().unwrap();
+    let start = async |id: &str| {
+        let cluster = Cluster::start_as(id, 1, "").await;
+        let uri = format!("file://{}", folder.path().display());
+        cluster
+            .admin(0, &format!("object-store put default {uri} --recover-from {}", OTHERS[0]))
+            .await;
+        cluster
+    };
+    let original = start(OTHERS[0]).await;
+    items(&original, "orders", with_recovery()).await;
+    write_and_back_up(&original, "first").await;
+    let rehearsal = start(OTHERS[1]).await;
+    assert_eq!(items(&rehearsal, "orders", with_recovery()).await, 1);
+    write_and_back_up(&rehearsal, "rehearsed").await;
+    drop(rehearsal);
+    write_and_back_up(&original, "second").await;
+    write_and_back_up(&original, "third").await;
+    drop(original);
+    assert_eq!(items(&start(CLUSTER).await, "orders", with_recovery()).await, 3);
 }
 
 #[tokio::test]
