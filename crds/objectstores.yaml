@@ -118,8 +118,8 @@ spec:
                 type: string
               uri:
                 description: |-
-                  The bucket and an optional prefix: `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX` or `az://CONTAINER/PREFIX`. It cannot be changed while
-                  tables or backups use the store.
+                  The bucket and an optional prefix: `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX` or `az://CONTAINER/PREFIX`. While tables or backups use
+                  the store, it and the endpoint can change only to a copy of its objects.
                 maxLength: 512
                 pattern: ^(s3|gs|az)://[\w.-]+(/[\w.-]+)*/?$
                 type: string

@@ -10,10 +10,10 @@ use hyper::{Method, StatusCode};
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use stator_admin::api::{
-    AccessKeys, Backup, Backups, CheckArchive, Checked, Clusters, Command, Contents, DeclareRemote,
-    DeclareReplicas, DeclareStore, DeclareTable, Id, Membership, NewAccessKey, NewBackup, Nodes,
-    Partition, Partitions, Refused, Regions, ReleaseTable, Replicas, Reset, RestoreArchived,
-    ScaleUnits, SlowRequests, Status, Store, Stores, Tables,
+    AccessKeys, Backup, BackupObject, Backups, CheckArchive, Checked, Clusters, Command, Contents,
+    DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, Id, Membership, NewAccessKey,
+    NewBackup, Nodes, Partition, Partitions, Refused, Regions, ReleaseTable, Replicas, Reset,
+    RestoreArchived, ScaleUnits, SlowRequests, Status, Store, Stores, Tables,
 };
 use stator_model::PartitionId;
 
@@ -211,6 +211,12 @@ impl Client {
     /// Begins a backup, unless its object has one. Returns it.
     pub async fn create_backup(&self, new: &NewBackup) -> Result<Backup, Error> {
         self.send(Method::POST, "/v1/backups", Some(new)).await
+    }
+
+    /// Has an object stand for a backup, or none.
+    pub async fn set_backup_object(&self, id: &str, object: Option<String>) -> Result<(), Error> {
+        let path = format!("/v1/backups/{id}/object");
+        self.order(Method::PUT, &path, Some(&BackupObject { object })).await
     }
 
     /// Deletes a backup.

@@ -23,6 +23,7 @@
 //! | `POST /v1/tables/NAME/restore` with a [`RestoreArchived`] | `{}`, once it is decided |
 //! | `GET /v1/backups`, `?after=ID`, `/v1/backups/ID` | [`Backups`], a page of them, or a [`Backup`] |
 //! | `POST /v1/backups` with a [`NewBackup`] | the [`Backup`], once it is begun |
+//! | `PUT /v1/backups/ID/object` with a [`BackupObject`] | `{}`, once it is decided |
 //! | `DELETE /v1/backups/ID` | `{}`, once it is decided; also if there is no such backup |
 //! | `GET /v1/regions` | [`Regions`], each remote cluster just probed |
 //! | `PUT /v1/regions/NAME` with a [`DeclareRemote`] | `{}`, once it is decided |
@@ -65,8 +66,8 @@ pub use access_key::{
     AccessKey, AccessKeys, Grant, NewAccessKey, POLICIES_LEVEL, SecretKey, Trust,
 };
 pub use backup::{
-    ARCHIVE_LEVEL, Backup, BackupStatus, Backups, Behind, NewBackup, Period, Recovery,
-    RestoreSource, RestoredState, Restoring,
+    ARCHIVE_LEVEL, Backup, BackupObject, BackupStatus, Backups, Behind, NewBackup, Period,
+    RELEASE_LEVEL, Recovery, RestoreSource, RestoredState, Restoring,
 };
 pub use check::{CheckArchive, CheckPosition, Checked, Promise};
 pub use command::{Cancel, Command, Lead, Move, Prefer, RaiseLevel, Remove, SetState, Split};

@@ -43,6 +43,8 @@ pub enum ArchiveCommand {
     },
     /// Why a check could not restore a backup that is complete; `None`: it could.
     NoteDamage(BackupId, Option<String>),
+    /// This object of Kubernetes stands for a complete backup from now on; `None`: its object is deleted.
+    SetBackupObject(BackupId, Option<String>),
     /// Forget a backup, whatever its state. That of a deleted table only once it has expired.
     DeleteBackup(BackupId),
     /// A partition of a table that is restored has all its items.

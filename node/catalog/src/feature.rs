@@ -41,7 +41,7 @@ impl FeatureLevel {
 
     /// Access keys may have policies and expire, there are roles, and tables may have resource policies.
     pub const POLICIES: Self = Self(11);
-    /// Backups may be noted as damaged, and the archive has an inventory of its cluster.
+    /// Backups may be noted as damaged or released, and the archive has an inventory of its cluster.
     pub const VERIFIED_BACKUPS: Self = Self(12);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(13);

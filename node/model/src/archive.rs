@@ -189,6 +189,8 @@ pub struct Backup {
     pub expires: Option<UnixMillis>,
     /// Why the last check could not restore it, though it is complete. Its objects are kept, for the missing ones may come back.
     pub damage: Option<String>,
+    /// When its object was deleted. Another one may adopt it for a while.
+    pub released: Option<UnixMillis>,
 }
 
 /// How much a table holds.
@@ -227,6 +229,21 @@ pub enum BackupState {
 }
 
 impl Backup {
+    /// For how many days a backup outlives its object.
+    pub const RELEASED_DAYS: u64 = 7;
+
+    /// When it is deleted, if ever: at its expiry, or some days after its release.
+    pub fn ends(&self) -> Option<UnixMillis> {
+        let after_release =
+            self.released.map(|at| UnixMillis(at.0 + Self::RELEASED_DAYS * DAY_MILLIS));
+        self.expires.into_iter().chain(after_release).min()
+    }
+
+    /// Whether a user can delete it, and has not. Only such a one keeps its store where it is.
+    pub fn is_kept(&self) -> bool {
+        self.kind != BackupKind::System && self.released.is_none()
+    }
+
     /// Whether it is still being made.
     pub const fn is_under_way(&self) -> bool {
         matches!(self.state, BackupState::Begun | BackupState::Fixed(_))

@@ -12,11 +12,11 @@ use kube::runtime::controller::{Action, Config};
 use kube::runtime::finalizer::Event;
 use kube::runtime::reflector::ObjectRef;
 use kube::runtime::{Controller, watcher};
-use stator_admin::api::{self, NewBackup, Reason as Refusal};
+use stator_admin::api::{self, NewBackup, RELEASE_LEVEL, Reason as Refusal};
 use stator_admin_client::{Client, Error as RequestError};
 use xxhash_rust::xxh3::xxh3_64;
 
-use self::decide::{Decision, decide, describe, owner};
+use self::decide::{Decision, decide, describe, outlives, owner, pruned};
 use super::schedule::SCHEDULE;
 use super::{AT_ONCE, Reconciler};
 use crate::clusters::Cluster;
@@ -111,8 +111,15 @@ impl Reconciler {
         status: &mut BackupObjectStatus,
     ) -> Result<Verdict, RequestError> {
         let found = find(object, nodes).await?;
-        Ok(match decide(object, &found, Timestamp::now()) {
+        let new = self.new_backup(object);
+        let table = new.as_ref().map_or(&object.spec.table_ref.name, |new| &new.table);
+        let decision = pruned(object, table, &found).map(Decision::Describe);
+        Ok(match decision.unwrap_or_else(|| decide(object, &found, Timestamp::now())) {
             Decision::Report(verdict) => verdict,
+            Decision::Describe(backup) if backup.released && backup.arn.is_some() => {
+                nodes.set_backup_object(&backup.id, Some(owner(object))).await?;
+                describe(&nodes.backup(&backup.id).await?, status)
+            }
             Decision::Describe(backup) => describe(backup, status),
             Decision::Gone(verdict) => {
                 status.backup_status = Some(BackupPhase::Deleted);
@@ -124,7 +131,7 @@ impl Reconciler {
                 Verdict::stalled(Reason::BackupFailed, failure)
             }
             Decision::Begin => {
-                let Some(new) = self.new_backup(object) else {
+                let Some(new) = new else {
                     let text = format!("there is no Table {}", object.spec.table_ref.name);
                     return Ok(Verdict::reconciling(Reason::WaitingForTable, text));
                 };
@@ -166,7 +173,16 @@ impl Reconciler {
                 }
             };
             let Some(id) = id else { return Ok(()) };
-            cluster.client.delete_backup(&id).await
+            if !outlives(object) || cluster.client.status().await?.feature_level < RELEASE_LEVEL {
+                return cluster.client.delete_backup(&id).await;
+            }
+            match cluster.client.set_backup_object(&id, None).await {
+                // It has expired, or is of a cluster that is lost.
+                Err(RequestError::Refused(failure)) if failure.reason == Refusal::NotFound => {
+                    Ok(())
+                }
+                released => released,
+            }
         };
         let Some(why) = self.databases.let_go(object, delete).await? else {
             return Ok(Action::await_change());
@@ -201,10 +217,8 @@ async fn find(object: &Backup, nodes: &Client) -> Result<Vec<api::Backup>, Reque
             Err(RequestError::Refused(failure)) if failure.reason == Refusal::NotFound => {}
             found => return Ok(vec![found?]),
         },
-        // The operator gives no name twice.
-        None if [SCHEDULE, FINAL].iter().any(|it| object.labels().contains_key(*it)) => {
-            return Ok(Vec::new());
-        }
+        // A schedule gives no name twice.
+        None if object.labels().contains_key(SCHEDULE) => return Ok(Vec::new()),
         None => {}
     }
     Ok(nodes.backups_named(object.spec.settings.store(), &object.name_any()).await?.backups)

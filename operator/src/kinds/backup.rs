@@ -66,7 +66,8 @@ impl BackupSettings {
 /// What happens to a backup whose object is deleted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum BackupDeletionPolicy {
-    /// It is deleted.
+    /// It is deleted after seven days, unless a Backup of its name is applied again. At once if a schedule made it, or with the annotation
+    /// `stator.dev/delete-now: "true"`.
     #[default]
     Delete,
     /// It stays until it expires, or DeleteBackup deletes it.

@@ -120,6 +120,7 @@ spec:
                 enum:
                 - CREATING
                 - AVAILABLE
+                - DAMAGED
                 - FAILED
                 - DELETED
                 type: string

@@ -30,6 +30,7 @@ async fn tables_come_back_from_backups_and_after_their_cluster_is_lost() {
         App::start(namespace, "notes", "stop").await.succeeds("it writes one more item").await;
         let last = digest(namespace, "notes").await;
         assert_ne!(first, last);
+        Box::pin(prunes_and_applies_again(namespace, "first")).await;
 
         let lost = cluster(namespace).await;
         let stored = json!({"cluster": lost, "tableName": "notes", "restoreDateTime": then});
@@ -94,6 +95,19 @@ async fn comes_back(
     namespace.until_ready("Table", "of-backup").await;
     assert_eq!(digest(namespace, "of-backup").await, first);
     until_health(namespace, "ArchiveCurrent").await;
+}
+
+/// Deletes a Backup and applies it again. It has the items that it had, as the restores after this show.
+async fn prunes_and_applies_again(namespace: &Namespace, name: &str) {
+    let backups = namespace.ours("Backup");
+    let before = backups.get(name).await.expect("it is there");
+    let uid = before.uid().expect("an object has a uid");
+    backups.delete(name, &DeleteParams::default()).await.expect("a Backup can be deleted");
+    namespace.until(backups, "the Backup is deleted", name, is_deleted(&uid)).await;
+    apply(namespace, &[backup(name)]).await;
+    let status = namespace.until_ready("Backup", name).await.data["status"].take();
+    assert_eq!(status["backupId"], before.data["status"]["backupId"]);
+    assert!(status["backupExpiryDateTime"].is_null(), "{status}");
 }
 
 async fn refuses_what_cannot_be(namespace: &Namespace) {

@@ -8,6 +8,9 @@ use crate::validate::{Violations, check_name};
 /// The feature level that object stores, backups and restores need. Nodes of lower ones do not know the requests.
 pub const ARCHIVE_LEVEL: u32 = 8;
 
+/// The feature level from which a backup can outlive its object.
+pub const RELEASE_LEVEL: u32 = 12;
+
 /// Backups, the oldest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Backups {
@@ -49,6 +52,9 @@ pub struct Backup {
     pub created: u64,
     /// When it is deleted by itself, if ever.
     pub expires: Option<u64>,
+    /// Whether its object was deleted. It then `expires` after seven days at the latest, unless another object adopts it.
+    #[serde(default)]
+    pub released: bool,
     /// About how many items it has.
     pub item_count: u64,
     /// Their bytes.
@@ -103,15 +109,36 @@ impl NewBackup {
     /// The rules that are broken.
     pub fn violations(&self) -> Vec<Violation> {
         let mut violations = Violations::default();
-        if !(1..=512).contains(&self.object.len()) {
-            violations.add("object", "has 1 to 512 bytes");
-        }
+        check_object(&mut violations, &self.object);
         check_name(&mut violations, "table", "a table's name", &self.table);
         check_name(&mut violations, "name", "a backup's name", &self.name);
         if self.retention_seconds == Some(0) {
             violations.add("retentionSeconds", "is at least 1");
         }
         violations.into_list()
+    }
+}
+
+/// The object that stands for a complete backup, which an object has asked for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct BackupObject {
+    /// As in [`NewBackup`]; `null` releases the backup.
+    pub object: Option<String>,
+}
+
+impl BackupObject {
+    /// The rules that are broken.
+    pub fn violations(&self) -> Vec<Violation> {
+        let mut violations = Violations::default();
+        self.object.iter().for_each(|object| check_object(&mut violations, object));
+        violations.into_list()
+    }
+}
+
+fn check_object(violations: &mut Violations, object: &str) {
+    if !(1..=512).contains(&object.len()) {
+        violations.add("object", "has 1 to 512 bytes");
     }
 }
 

@@ -45,6 +45,9 @@ impl Catalog {
                 self.advance_backup(*id, state, *size, now)
             }
             ArchiveCommand::NoteDamage(id, damage) => self.note_damage(*id, damage.clone()),
+            ArchiveCommand::SetBackupObject(id, object) => {
+                self.set_object(*id, object.clone(), now)
+            }
             ArchiveCommand::DeleteBackup(id) => self.delete_backup(*id, now),
             ArchiveCommand::Restored(partition) => self.restored(*partition),
             ArchiveCommand::Imported(table) => self.imported(*table),
@@ -81,8 +84,7 @@ impl Catalog {
                 || table.restore().is_some_and(|restore| restore.store == store)
         };
         let table = self.tables().find(uses).map(|table| format!("table {:?}", table.name));
-        // That of a deleted table cannot be deleted, and would keep the store for 35 days.
-        let mut kept = self.backups().filter(|backup| backup.kind != BackupKind::System);
+        let mut kept = self.backups().filter(|backup| backup.is_kept());
         let backup = || kept.find(|it| it.store == store).map(|it| format!("backup {}", it.id));
         let in_use = |by| Err(ArchiveRefusal::StoreInUse { store: store.to_owned(), by });
         table.or_else(backup).map_or(Ok(()), in_use)
@@ -131,6 +133,7 @@ impl Catalog {
             state,
             expires,
             damage: None,
+            released: None,
         };
         let backup = Arc::new(backup);
         Ok(self.with_backup(Change::PutBackup(Arc::clone(&backup)), backup, now))
@@ -161,12 +164,41 @@ impl Catalog {
     }
 
     fn note_damage(&self, id: BackupId, damage: Option<String>) -> Result<Decision, Refusal> {
+        let noted = Backup { damage, ..self.complete(id)? };
+        Ok(set(vec![Change::PutBackup(Arc::new(noted))]))
+    }
+
+    fn set_object(
+        &self,
+        id: BackupId,
+        object: Option<String>,
+        now: UnixMillis,
+    ) -> Result<Decision, Refusal> {
+        let known = self.complete(id)?;
+        let backup = match (object, &known.kind) {
+            (Some(object), BackupKind::Object(_)) => {
+                Backup { kind: BackupKind::Object(object), released: None, ..known }
+            }
+            (None, BackupKind::Object(_)) => {
+                Backup { released: known.released.or(Some(now)), ..known }
+            }
+            (_, BackupKind::User | BackupKind::System) => {
+                return Err(ArchiveRefusal::BackupNotFound(id).into());
+            }
+        };
+        Ok(set(vec![Change::PutBackup(Arc::new(backup))]))
+    }
+
+    /// A backup that is complete, if all nodes keep what is noted about such a one.
+    fn complete(&self, id: BackupId) -> Result<Backup, Refusal> {
         self.check_level(true, FeatureLevel::VERIFIED_BACKUPS)?;
         let known = self.backup(id).ok_or(ArchiveRefusal::BackupNotFound(id))?;
-        if !matches!(known.state, BackupState::Available(_)) {
-            return Err(ArchiveRefusal::BackupNotAvailable(id).into());
+        match known.state {
+            BackupState::Available(_) => Ok(Backup::clone(known)),
+            BackupState::Begun | BackupState::Fixed(_) | BackupState::Failed(_) => {
+                Err(ArchiveRefusal::BackupNotAvailable(id).into())
+            }
         }
-        Ok(set(vec![Change::PutBackup(Arc::new(Backup { damage, ..Backup::clone(known) }))]))
     }
 
     fn delete_backup(&self, id: BackupId, now: UnixMillis) -> Result<Decision, Refusal> {
@@ -236,6 +268,7 @@ impl Catalog {
             state: BackupState::Begun,
             expires: Some(UnixMillis(now.0 + u64::from(RecoveryDays::MOST.get()) * DAY_MILLIS)),
             damage: None,
+            released: None,
         })
     }
 

@@ -38,6 +38,9 @@ struct Record {
     /// From [`FeatureLevel::VERIFIED_BACKUPS`] on.
     #[prost(string, optional, tag = "9")]
     damage: Option<String>,
+    /// Likewise.
+    #[prost(uint64, optional, tag = "10")]
+    released: Option<u64>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -104,6 +107,7 @@ pub fn encode_backup(backup: &Backup) -> Bytes {
         failure: failure.to_owned(),
         expires: backup.expires.map(|at| at.0),
         damage: backup.damage.clone(),
+        released: backup.released.map(|at| at.0),
     };
     seal(VERSION, &record)
 }
@@ -128,8 +132,9 @@ pub fn decode_backup(id: BackupId, value: &[u8]) -> Result<Backup, Error> {
         Some(object) => BackupKind::Object(object),
     };
     let (table, expires) = (Arc::new(table), record.expires.map(UnixMillis));
-    let Record { name, store, damage, .. } = record;
-    Ok(Backup { id, name, kind, store, table, size, state, expires, damage })
+    let Record { name, store, damage, released, .. } = record;
+    let released = released.map(UnixMillis);
+    Ok(Backup { id, name, kind, store, table, size, state, expires, damage, released })
 }
 
 fn message<M: prost::Message + Default>(value: &[u8]) -> Result<M, Error> {

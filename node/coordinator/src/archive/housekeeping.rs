@@ -57,7 +57,7 @@ async fn rotate_keys(here: &impl Environment, store: &Store) -> Result<(), Error
 /// One round of it. Returns whether it has found a new loss.
 pub async fn keep_house(here: &impl Environment) -> bool {
     let now = agreed(here);
-    let has_expired = |backup: &&Arc<Backup>| backup.expires.is_some_and(|at| at <= now);
+    let has_expired = |backup: &&Arc<Backup>| backup.ends().is_some_and(|at| at <= now);
     let expired: Vec<_> = here
         .view(|picture| picture.catalog.backups().filter(has_expired).map(|it| it.id).collect());
     for id in expired {

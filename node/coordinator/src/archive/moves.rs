@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use stator_archive::{Error, Ownership};
-use stator_model::{BackupKind, DEFAULT_STORE, ObjectStore};
+use stator_model::{DEFAULT_STORE, ObjectStore};
 
 use super::promises::available;
 use super::status::{Ask, ask_all};
@@ -30,9 +30,8 @@ pub(crate) async fn check_move(
     new: &Arc<ObjectStore>,
 ) -> Result<(), Unmoved> {
     let (cluster, backups) = here.view(|picture| {
-        // That of a deleted table cannot be deleted, and would keep the store for 35 days.
         let all = available(&picture.catalog, &new.name).map(|(backup, _)| backup);
-        let kept = all.filter(|it| it.kind != BackupKind::System && it.damage.is_none());
+        let kept = all.filter(|it| it.is_kept() && it.damage.is_none());
         (picture.catalog.cluster(), kept.map(|it| it.id).collect::<Vec<_>>())
     });
     let by = match backups.first() {

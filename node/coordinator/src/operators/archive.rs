@@ -4,7 +4,10 @@ use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stator_admin::api::{ARCHIVE_LEVEL, DeclareStore, Failure, NewBackup, Reason, RestoreArchived};
+use stator_admin::api::{
+    ARCHIVE_LEVEL, BackupObject, DeclareStore, Failure, NewBackup, RELEASE_LEVEL, Reason,
+    RestoreArchived,
+};
 use stator_admin::{Problem, Violation};
 use stator_catalog::{ArchiveCommand, Catalog, Command, FeatureLevel};
 use stator_model::{BackupKind, DEFAULT_STORE, PartitionId, UnixMillis};
@@ -16,6 +19,7 @@ use crate::tables::{NotMade, leads_catalog};
 use crate::{Environment, leader_of, within};
 
 const _: () = assert!(ARCHIVE_LEVEL == FeatureLevel::ARCHIVE.get());
+const _: () = assert!(RELEASE_LEVEL == FeatureLevel::VERIFIED_BACKUPS.get());
 
 /// See the module.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +31,8 @@ pub enum ArchiveOrder {
     DeleteStore(String),
     /// A backup is to be begun, unless its object has one.
     CreateBackup(NewBackup),
+    /// The backup with this id is to be released, or adopted.
+    SetBackupObject(String, BackupObject),
     /// The backup with this id is to be deleted.
     DeleteBackup(String),
     /// The restore into the table of this name is to be given up.
@@ -42,6 +48,7 @@ impl fmt::Display for ArchiveOrder {
             Self::PutStore(name, _) => write!(f, "object store {name:?} is declared"),
             Self::DeleteStore(name) => write!(f, "object store {name:?} is to be forgotten"),
             Self::CreateBackup(new) => write!(f, "backup {:?} of table {:?}", new.name, new.table),
+            Self::SetBackupObject(id, it) => write!(f, "backup {id:?} is that of {:?}", it.object),
             Self::DeleteBackup(id) => write!(f, "backup {id:?} is to be deleted"),
             Self::CancelRestore(name) => write!(f, "the restore into {name:?} is to be given up"),
             Self::RestoreArchived(name, RestoreArchived { cluster, step, .. }) => {
@@ -65,6 +72,7 @@ pub(super) async fn carry_out(
         ArchiveOrder::RestoreArchived(name, step) => {
             return restore(here, name, step, deadline).await;
         }
+        ArchiveOrder::SetBackupObject(id, new) => set_object(here, id, new),
         ArchiveOrder::DeleteBackup(id) => {
             backups::id(id).inspect(|id| deleted = Some(*id)).map(ArchiveCommand::DeleteBackup)
         }
@@ -78,6 +86,21 @@ pub(super) async fn carry_out(
     match command {
         Ok(command) => decide(here, Command::Archive(command), is_so, deadline).await,
         Err(failure) => Answer::Refused(failure),
+    }
+}
+
+fn set_object(
+    here: &impl Environment,
+    id: &str,
+    new: &BackupObject,
+) -> Result<ArchiveCommand, Failure> {
+    let (id, violations) = (backups::id(id)?, new.violations());
+    if !violations.is_empty() {
+        return Err(invalid(violations));
+    }
+    match here.view(|picture| picture.catalog.backup(id).is_some()) {
+        true => Ok(ArchiveCommand::SetBackupObject(id, new.object.clone())),
+        false => Err(Failure::new(Reason::NotFound, format!("there is no backup {id}"))),
     }
 }
 

@@ -142,7 +142,8 @@ pub(super) fn describe(backup: &Backup, cluster: ClusterId) -> api::Backup {
         status,
         failure,
         created: backup.id.created.0,
-        expires: backup.expires.map(|at| at.0),
+        expires: backup.ends().map(|at| at.0),
+        released: backup.released.is_some(),
         item_count: backup.size.items,
         size_bytes: backup.size.bytes,
     }

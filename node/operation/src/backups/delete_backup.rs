@@ -36,11 +36,13 @@ impl Input {
     pub fn validate(&self, catalog: &Catalog, service: &ServiceInfo) -> Result<Command, ApiError> {
         let backup = self.backup.find(catalog, service)?;
         match &backup.kind {
-            BackupKind::Object(object) => Err(ApiError::validation(format!(
-                "Backup {} belongs to the Backup {object} in Kubernetes: delete that object instead",
-                self.backup.given()
-            ))),
-            BackupKind::User | BackupKind::System => {
+            BackupKind::Object(object) if backup.released.is_none() => {
+                Err(ApiError::validation(format!(
+                    "Backup {} belongs to the Backup {object} in Kubernetes: delete that object instead",
+                    self.backup.given()
+                )))
+            }
+            BackupKind::Object(_) | BackupKind::User | BackupKind::System => {
                 Ok(Command::Archive(ArchiveCommand::DeleteBackup(backup.id)))
             }
         }

@@ -1,16 +1,20 @@
 //! What to do about a `Backup` object: a pure function of the object and the backups that the nodes find.
 //!
 //! An object stands for one backup, for its whole life. If a backup of its name exists already, as it does when the manifests of a lost
-//! cluster are applied again, the operator cannot know whether that one is meant or a new one, and a user decides.
+//! cluster are applied again, the operator cannot know whether that one is meant or a new one, and a user decides. But one that
+//! this cluster has kept after its object was pruned is meant.
 
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use stator_admin::api::{self, BackupStatus};
 
+use crate::backups::schedule::SCHEDULE;
 use crate::backups::{number, time};
 use crate::kinds::{Backup, BackupObjectStatus, BackupPhase, Reason, Verdict};
 use crate::table::ADOPT;
 
+/// The annotation that has a backup deleted together with its object.
+pub(super) const DELETE_NOW: &str = "stator.dev/delete-now";
 /// The deadline of an object that names none.
 const DEADLINE_SECONDS: i64 = 86_400;
 
@@ -33,6 +37,25 @@ pub(super) enum Decision<'a> {
 pub(super) fn owner(object: &Backup) -> String {
     let (namespace, uid) = (object.namespace(), object.uid());
     format!("{}/{}/{}", namespace.unwrap_or_default(), object.name_any(), uid.unwrap_or_default())
+}
+
+/// The backup that a new object takes over without a question: one of its table that an earlier object of its name has left here.
+pub(super) fn pruned<'a>(
+    object: &Backup,
+    table: &str,
+    found: &'a [api::Backup],
+) -> Option<&'a api::Backup> {
+    let is_new = object.status.as_ref().is_none_or(|it| it.backup_id.is_none())
+        && found.iter().all(|it| it.object != Some(owner(object)));
+    // Only the backups of this cluster have an ARN.
+    found.iter().rfind(|it| is_new && it.released && it.arn.is_some() && it.table == table)
+}
+
+/// Whether the backup of an object that is deleted stays for some days.
+pub(super) fn outlives(object: &Backup) -> bool {
+    matches!(object.phase(), Some(BackupPhase::Available | BackupPhase::Damaged))
+        && !object.labels().contains_key(SCHEDULE)
+        && object.annotations().get(DELETE_NOW).is_none_or(|value| value != "true")
 }
 
 /// Decides. `found` has the backup of the status if that exists, and else all of the object's name, the oldest first.

@@ -88,3 +88,19 @@ fn a_damaged_backup_is_stalled_and_is_not_given_up() {
     assert_eq!((verdict.phase, verdict.reason), (Phase::Stalled, Reason::BackupDamaged));
     assert_eq!((status.backup_status, status.failure), (Some(BackupPhase::Damaged), None));
 }
+
+#[test]
+fn a_pruned_backup_stays_and_is_adopted_by_an_object_of_its_name_and_table() {
+    let mut ready = object(json!({"backupStatus": "AVAILABLE"}));
+    assert!(outlives(&ready) && !outlives(&object(json!({"backupStatus": "CREATING"}))));
+    let mut scheduled = ready.clone();
+    scheduled.labels_mut().insert(SCHEDULE.to_owned(), "nightly".to_owned());
+    ready.annotations_mut().insert(decide::DELETE_NOW.to_owned(), "true".to_owned());
+    assert!(!outlives(&scheduled) && !outlives(&ready));
+
+    let of_lost = api::Backup { released: true, ..backup("1", "old", "AVAILABLE") };
+    let found = [api::Backup { arn: Some("arn".to_owned()), ..of_lost.clone() }, of_lost];
+    assert_eq!(pruned(&object(json!({})), "orders", &found), Some(&found[0]));
+    assert_eq!(pruned(&object(json!({})), "other", &found), None);
+    assert_eq!(pruned(&object(json!({"backupId": "2"})), "orders", &found), None);
+}

@@ -224,3 +224,19 @@ fn damage_is_noted_of_a_complete_backup_once_all_nodes_know_it_and_can_be_taken_
     rig.archive(note(None)).unwrap();
     assert_eq!(encode_backup(rig.0.backup(id).unwrap()), sound);
 }
+
+#[test]
+fn a_backup_outlives_its_object_for_seven_days_unless_another_adopts_it() {
+    let mut rig = Rig::new();
+    let (from, to) = (FeatureLevel::ARCHIVE, FeatureLevel::VERIFIED_BACKUPS);
+    rig.run(Command::Node(crate::NodeCommand::RaiseLevel { from, to })).unwrap();
+    let kind = |object: &str| BackupKind::Object(object.to_owned());
+    let (id, of_client) = (rig.back_up(kind("pruned")), rig.back_up(BackupKind::User));
+    rig.advance(id, DONE);
+    rig.advance(of_client, DONE);
+    assert!(rig.archive(ArchiveCommand::SetBackupObject(of_client, None)).is_err());
+    rig.archive(ArchiveCommand::SetBackupObject(id, None)).unwrap();
+    assert_eq!(rig.0.backup(id).unwrap().ends(), Some(UnixMillis(NOW.0 + 7 * DAY_MILLIS)));
+    rig.archive(ArchiveCommand::SetBackupObject(id, Some("again".to_owned()))).unwrap();
+    assert_eq!((rig.0.backup(id).unwrap().ends(), rig.back_up(kind("again"))), (None, id));
+}

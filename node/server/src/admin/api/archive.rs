@@ -3,7 +3,7 @@
 use axum::Router;
 use axum::extract::{Path, RawQuery, Request, State};
 use axum::response::Response;
-use axum::routing::{get, post};
+use axum::routing::{get, post, put};
 use stator_admin::api::{Failure, NewBackup};
 use stator_coordinator::operators::{ArchiveOrder, Order, backups, check, contents, stores};
 
@@ -23,6 +23,7 @@ pub(super) fn router() -> Router<NodeLink> {
         .route("/v1/tables/{name}/restore", post(restore))
         .route("/v1/backups", get(all_backups).post(create_backup))
         .route("/v1/backups/{id}", get(backup).delete(delete_backup))
+        .route("/v1/backups/{id}/object", put(set_backup_object))
         .route("/v1/tables/{name}/cancel-restore", post(cancel_restore))
 }
 
@@ -120,6 +121,15 @@ async fn create_backup(State(link): State<NodeLink>, request: Request) -> Respon
         backups::of_object(&*node(&link)?, object)
     };
     answer(create.await)
+}
+
+async fn set_backup_object(
+    State(link): State<NodeLink>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Response {
+    let order = |object| Order::Backups(ArchiveOrder::SetBackupObject(id, object));
+    answer(carry_out(&link, request, BODY_BYTES, order).await)
 }
 
 async fn delete_backup(
