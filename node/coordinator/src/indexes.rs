@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use stator_catalog::PartitionDescription;
 use stator_model::{
-    Access, GlobalIndex, KeyRange, Loading, NodeId, TableDescription, TableId, Timestamp,
+    Access, GlobalIndex, KeyRange, Loading, NodeId, PartitionId, TableDescription, TableId,
+    Timestamp,
 };
 use stator_operation::CapacityUnits;
 use stator_operation::feed::{Delivery, Feed, Taken};
@@ -41,24 +42,30 @@ pub fn to_feed(picture: &Published) -> Vec<(Arc<ReplicaHandle>, TableId)> {
     feeds
 }
 
-/// The partitions of a table that are led here, each with when it was changed last.
-pub fn changes_of(here: &impl Environment, table: TableId) -> Vec<(Arc<ReplicaHandle>, Timestamp)> {
-    let led = here.view(|picture| {
+/// The partitions of a table that have a replica here, each with the last change that this has applied.
+pub fn changes_of(here: &impl Environment, table: TableId) -> Vec<(PartitionId, Timestamp)> {
+    let replicas = here.view(|picture| {
         let partitions = picture.catalog.partitions_of(table).iter().flat_map(|it| it.with_child());
-        let here = partitions.filter_map(|partition| picture.replicas.get(&partition));
-        here.filter(|handle| handle.is_serving()).cloned().collect::<Vec<_>>()
+        partitions
+            .filter_map(|partition| picture.replicas.get(&partition))
+            .cloned()
+            .collect::<Vec<_>>()
     });
     let last = |handle: Arc<ReplicaHandle>| {
         let last = readable(here, &handle, feed::last_change(here.engine(), &handle));
-        (handle, last.unwrap_or_default())
+        (handle.partition(), last.unwrap_or_default())
     };
-    led.into_iter().map(last).collect()
+    replicas.into_iter().map(last).collect()
 }
 
-/// Whether an index has all of these changes, or others lead the partitions by now.
-pub fn has_fed(changes: &[(Arc<ReplicaHandle>, Timestamp)], index: TableId) -> bool {
-    let mut changes = changes.iter();
-    changes.all(|(handle, last)| !handle.is_serving() || feed::has_applied(handle, index, *last))
+/// Whether a partition is led here, and has fed an index its changes up to this one.
+pub fn has_fed(
+    here: &impl Environment,
+    (partition, last): (PartitionId, Timestamp),
+    index: TableId,
+) -> bool {
+    replica(here, partition)
+        .is_some_and(|it| it.is_serving() && feed::has_applied(&it, index, last))
 }
 
 /// Whether a partition is led here, and all indexes of its table have all its changes.

@@ -117,9 +117,11 @@ impl AtOnce {
         });
         let Some((table, index)) = index else { return };
         let until = clock::running() + PATIENCE;
-        for node in &self.nodes {
-            let waits = indexes::changes_of(&**node, table);
-            while !indexes::has_fed(&waits, index) && clock::running() < until {
+        // Of all replicas: while a partition changes its leader, none leads.
+        let changes = self.nodes.iter().flat_map(|node| indexes::changes_of(&**node, table));
+        for change in changes.collect::<Vec<_>>() {
+            let is_fed = || self.nodes.iter().any(|node| indexes::has_fed(&**node, change, index));
+            while !is_fed() && clock::running() < until {
                 tokio::time::sleep(LOOK_EVERY).await;
             }
         }

@@ -77,7 +77,8 @@ pub(super) fn run(
             memory: Memory::SMALL,
             // A user waits for the prompt.
             shutdown_delay_seconds: 0,
-            max_staleness_millis: max_staleness_millis(),
+            // A follower of a global index may lack a write that its leader has.
+            max_staleness_millis: if options.eventual { max_staleness_millis() } else { 0 },
             repair: Repair::default(),
             global_indexes: GlobalIndexes::default(),
             streams: Streams::default(),
