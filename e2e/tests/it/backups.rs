@@ -103,7 +103,7 @@ pub(crate) fn restore(
 }
 
 /// Begins a backup and returns its ARN.
-async fn back_up(client: &Client, table: &str) -> String {
+pub(crate) async fn back_up(client: &Client, table: &str) -> String {
     let begun = client.create_backup().table_name(table).backup_name("nightly").send().await;
     let details = begun.expect("a backup can be made").backup_details.expect("it is described");
     assert_eq!(details.backup_status, BackupStatus::Creating);
@@ -116,7 +116,7 @@ async fn backup_status(client: &Client, arn: &str) -> BackupStatus {
     details.expect("it is described").backup_status
 }
 
-async fn until_available(client: &Client, arn: &str) {
+pub(crate) async fn until_available(client: &Client, arn: &str) {
     let is_available = async || backup_status(client, arn).await == BackupStatus::Available;
     eventually("the backup to be AVAILABLE", LIMIT, async || is_available().await.then_some(()))
         .await;

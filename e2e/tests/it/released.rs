@@ -1,7 +1,8 @@
-//! What a release wrote is read and written on by every later one: data directories, packed, and what its admin port was asked
+//! What a release wrote is read and written on by every later one: data directories and archives, packed, and what its admin port was asked
 //! and answered. `e2e/released/pack` makes them.
 
 pub(crate) mod admin;
+mod archive;
 mod content;
 mod pack;
 

@@ -7,7 +7,7 @@ use stator_e2e::client::client;
 use stator_e2e::cluster::Cluster;
 use stator_e2e::site::Site;
 
-use super::{NODES, admin, content, folder};
+use super::{NODES, admin, archive, content, folder};
 
 fn tar(arguments: &[&str], archive: &Path, data: &Path) {
     let mut tar = Command::new("tar");
@@ -22,7 +22,7 @@ pub(super) fn unpack(archive: &Path, data: &Path) {
 }
 
 /// Files are preallocated, and mostly zeros. Copied as holes, these take no space in an archive, nor on a disk afterwards.
-fn pack(data: &Path, archive: &Path) {
+pub(super) fn pack(data: &Path, archive: &Path) {
     let copy = data.with_file_name("copy");
     let copied = Command::new("cp").args(["-a", "--sparse=always"]).args([data, &copy]).status();
     assert!(copied.is_ok_and(|status| status.success()), "the files can be copied");
@@ -44,6 +44,8 @@ async fn a_release_is_packed() {
     content::write(&client(&node)).await;
     assert!(node.stop().await.success());
     pack(&site.data(), &folder.join("node.tar.gz"));
+
+    archive::pack_into(&folder).await;
 
     let mut cluster = Cluster::start_configured(NODES, "").await;
     let clients = cluster.clients();
