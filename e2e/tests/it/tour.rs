@@ -8,9 +8,11 @@
 use std::fs;
 use std::path::Path;
 
-use stator_e2e::site::{Node, Site};
+use stator_e2e::client::ACCESS_KEY;
+use stator_e2e::cluster::free_addresses;
+use stator_e2e::site::{Node, Site, binary};
 
-use crate::clients::{client_programs, repository, run_against};
+use crate::clients::{client_programs, output_of, repository, run_against};
 
 /// Where the README says that the database is.
 const ENDPOINT: &str = "http://127.0.0.1:8000";
@@ -70,7 +72,7 @@ async fn the_tour_of_the_readme_works_as_it_stands() {
 }
 
 /// The commands of a page's drill and their output, which has this among other things.
-pub(crate) fn drill(page: &str, printed: &str) -> (String, String) {
+fn drill(page: &str, printed: &str) -> (String, String) {
     let page = fs::read_to_string(repository().join(page)).expect("it is there");
     let blocks = marked(&page, " drill");
     let all = |wanted: &str| -> String {
@@ -87,6 +89,25 @@ async fn run_drill(page: &str, printed: &str) {
     let node = site.start().await;
     assert_eq!(run_block(&node, "sh", &commands).await, expected);
     site.assert_quiet();
+}
+
+/// Runs a drill that starts its nodes, at an address of this test. Its clients use this port unless they name another.
+pub(crate) async fn run_drill_with_own_nodes(page: &str, printed: &str, port: u16) {
+    let (commands, expected) = drill(page, printed);
+    // A site keeps the logs of the nodes if the test fails.
+    let folder = Site::of_member(|_| String::new());
+    let host = free_addresses(1).pop().expect("one is free").to_string();
+    let node = binary().canonicalize().expect("it is built");
+    std::os::unix::fs::symlink(node, folder.path().join("stator-node")).expect("there is room");
+    // The nodes end with the shell, and `timeout` ends that.
+    let script = format!(
+        "export PATH={0}:$PATH TMPDIR={0}; trap 'jobs -p | xargs -r kill -9 || true' EXIT\n{1}",
+        folder.path().display(),
+        commands.replace("127.0.0.1", &host)
+    );
+    let (arguments, endpoint) = (["240", "bash", "-euc", &script], format!("http://{host}:{port}"));
+    let (printed, _) = output_of(Path::new("timeout"), &arguments, &endpoint, ACCESS_KEY).await;
+    assert_eq!(printed, expected.replace("127.0.0.1", &host));
 }
 
 #[tokio::test]

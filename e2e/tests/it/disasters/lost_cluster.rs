@@ -1,22 +1,18 @@
 //! All tables of a lost cluster come back by one command.
 
-use std::path::Path;
-
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::types::{
     StreamSpecification, StreamViewType, Tag, TimeToLiveSpecification, TimeToLiveStatus,
 };
 use serde_json::json;
 use stator_e2e::client::{ACCESS_KEY, make_table, until_active, until_gone};
-use stator_e2e::cluster::{Cluster, free_addresses};
-use stator_e2e::site::{Site, binary};
+use stator_e2e::cluster::Cluster;
 use stator_e2e::wait::until_ok;
 use stator_e2e::writers::{PK, SK};
 
 use super::{CONFIGURATION, LIMIT, back_up, id, put_store, run};
 use crate::backups::{Rounds, enable_recovery, make_indexed, read, write};
-use crate::clients::output_of;
-use crate::tour::drill;
+use crate::tour::run_drill_with_own_nodes;
 
 const ORDERS: &str = "arn:aws:dynamodb:us-east-1:000000000000:table/orders";
 
@@ -120,18 +116,5 @@ async fn tables_come_back_with_their_settings_and_what_does_not_is_named() {
 
 #[tokio::test]
 async fn the_drill_of_30_tables_works_as_it_stands() {
-    let (commands, expected) = drill("docs/lost-cluster.md", "different counters: 1");
-    // A site keeps the logs of the nodes if the test fails.
-    let (folder, host) = (Site::of_member(|_| String::new()), free_addresses(1)[0].to_string());
-    std::os::unix::fs::symlink(binary().canonicalize().unwrap(), folder.path().join("stator-node"))
-        .unwrap();
-    // The drill starts nodes. They end with its shell, and `timeout` ends that.
-    let script = format!(
-        "export PATH={0}:$PATH TMPDIR={0}; trap 'jobs -p | xargs -r kill -9 || true' EXIT\n{1}",
-        folder.path().display(),
-        commands.replace("127.0.0.1", &host)
-    );
-    let (arguments, endpoint) = (["240", "bash", "-euc", &script], format!("http://{host}:8000"));
-    let (printed, _) = output_of(Path::new("timeout"), &arguments, &endpoint, ACCESS_KEY).await;
-    assert_eq!(printed, expected);
+    run_drill_with_own_nodes("docs/lost-cluster.md", "different counters: 1", 8000).await;
 }

@@ -1,14 +1,10 @@
 //! boto3 manages replicas, and the failover of the manual runs as it stands.
 
-use std::path::Path;
-
 use stator_e2e::client::ACCESS_KEY;
-use stator_e2e::cluster::free_addresses;
 use stator_e2e::regions::{REGIONS, Security, World};
-use stator_e2e::site::{Site, binary};
 
 use crate::clients::{client_programs, output_of, repository};
-use crate::tour::drill;
+use crate::tour::run_drill_with_own_nodes;
 
 // Rule: replica.create
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -25,18 +21,5 @@ async fn boto3_manages_replicas_unmodified() {
 
 #[tokio::test]
 async fn the_failover_of_the_manual_works_as_it_stands() {
-    let (commands, expected) = drill("docs/global-tables.md", "does not answer");
-    // A site keeps the logs of the nodes if the test fails.
-    let (folder, host) = (Site::new(), free_addresses(1)[0].to_string());
-    std::os::unix::fs::symlink(binary().canonicalize().unwrap(), folder.path().join("stator-node"))
-        .unwrap();
-    // The drill starts nodes. They end with its shell, and `timeout` ends that.
-    let script = format!(
-        "export PATH={0}:$PATH TMPDIR={0}; trap 'jobs -p | xargs -r kill -9 || true' EXIT\n{1}",
-        folder.path().display(),
-        commands.replace("127.0.0.1", &host)
-    );
-    let (arguments, endpoint) = (["240", "bash", "-euc", &script], format!("http://{host}:8001"));
-    let (printed, _) = output_of(Path::new("timeout"), &arguments, &endpoint, ACCESS_KEY).await;
-    assert_eq!(printed, expected.replace("127.0.0.1", &host));
+    run_drill_with_own_nodes("docs/global-tables.md", "does not answer", 8001).await;
 }
