@@ -16,6 +16,7 @@ use stator_e2e::wait::until_ok;
 use stator_e2e::writers::{Writers, put};
 use tempfile::TempDir;
 
+use crate::backups::{back_up, until_available};
 use crate::clients::{client_programs, output_of};
 use crate::errors::assert_refused;
 
@@ -232,6 +233,33 @@ async fn keys_are_rotated_and_tables_move_between_them() {
     cluster.start_all_again().await;
     assert_readable(&client, "cards").await;
     cluster.assert_sound();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_whose_key_was_removed_is_restored_only_under_another() {
+    let (keys, configuration) = keys();
+    let mut cluster = Cluster::start_configured(1, &configuration).await;
+    let (client, objects) = (cluster.retrying_client(), keys.path().join("objects"));
+    cluster.admin(0, &format!("object-store put default file://{}", objects.display())).await;
+    make_table_under(&client, "cards", "payments").await;
+    until_all_report(&cluster, r#"stator_encryption_data_keys{key="payments"} 1"#).await;
+    let backup = back_up(&client, "cards").await;
+    until_available(&client, &backup).await;
+    client.delete_table().table_name("cards").send().await.unwrap();
+    until_gone(&client, "cards").await;
+    until_all_report(&cluster, r#"stator_encryption_data_keys{key="payments"} 0"#).await;
+    cluster.kill_all().await;
+    let file = cluster.site(0).path().join("node.yaml");
+    let renamed = fs::read_to_string(&file).unwrap().replace(r#""payments""#, r#""billing""#);
+    fs::write(file, renamed).unwrap();
+    cluster.start_all_again().await;
+
+    let restore = client.restore_table_from_backup().backup_arn(backup).target_table_name("cards");
+    let refusal = format!("{:?}", restore.clone().send().await.unwrap_err());
+    assert!(refusal.contains("Key 'alias/payments' does not exist"), "{refusal}");
+    restore.sse_specification_override(under("billing")).send().await.unwrap();
+    until_active(&client, "cards").await;
+    assert_readable(&client, "cards").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
