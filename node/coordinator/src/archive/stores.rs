@@ -2,11 +2,12 @@
 //! opened anew, so that new credentials and keys need no restart.
 
 use std::fmt;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use stator_archive::{Archive, BucketError, Error, Forming, Ownership};
 use stator_model::{ClusterId, DEFAULT_STORE, HashSecret, ObjectStore};
+use tokio::sync::Mutex;
 
 use super::state::lock;
 use crate::{Environment, Noted};
@@ -20,8 +21,17 @@ pub struct Store {
     pub declared: Arc<ObjectStore>,
     /// What is in it.
     pub archive: Archive,
-    /// When this node claimed its place there last.
-    claimed: Mutex<Option<Duration>>,
+    /// Locked during a claim, so that the uploads of all tables make one.
+    claims: Mutex<Claims>,
+}
+
+/// The last claims of this node in a store.
+#[derive(Default)]
+struct Claims {
+    /// When the last one began that succeeded.
+    made: Option<Duration>,
+    /// When the last one failed, and why.
+    failed: Option<(Duration, Error)>,
 }
 
 impl fmt::Debug for Store {
@@ -114,7 +124,7 @@ impl Store {
         let keys = (declared.keys.0.clone(), here.secret());
         let archive =
             Archive::new(bucket, cluster, keys, (here.settings().archive.sizes, here.scratch()));
-        Ok(Self { declared, archive, claimed: Mutex::default() })
+        Ok(Self { declared, archive, claims: Mutex::default() })
     }
 
     /// Whether this forming of the cluster may write in its folder here. Writes nothing.
@@ -140,18 +150,31 @@ impl Store {
     ///
     /// IMPORTANT: before anything is written or deleted.
     pub(super) async fn claim(&self, here: &impl Environment) -> Result<(), Error> {
+        let asked = here.now();
+        let mut claims = self.claims.lock().await;
         let now = here.now();
-        let claimed = *lock(&self.claimed);
-        if claimed.is_none_or(|at| now >= at + CLAIM_EVERY) {
-            self.archive.own(&forming(here)).await?;
-            if claimed.is_none() {
-                self.archive.put_name(&self.declared.name).await?;
-            }
-            let process = here.shared().archives.process.get_or_init(|| here.secret());
-            self.archive.claim(here.id(), here.start(), process).await?;
-            *lock(&self.claimed) = Some(now);
+        if claims.made.is_some_and(|at| now < at + CLAIM_EVERY) {
+            return Ok(());
         }
-        Ok(())
+        // Else each caller in the queue would wait for a timeout of its own.
+        if let Some((_, error)) = claims.failed.as_ref().filter(|(at, _)| *at > asked) {
+            return Err(error.clone());
+        }
+        let outcome = self.claim_now(here, claims.made.is_none()).await;
+        match &outcome {
+            Ok(()) => claims.made = Some(now),
+            Err(error) => claims.failed = Some((here.now(), error.clone())),
+        }
+        outcome
+    }
+
+    async fn claim_now(&self, here: &impl Environment, is_first: bool) -> Result<(), Error> {
+        self.archive.own(&forming(here)).await?;
+        if is_first {
+            self.archive.put_name(&self.declared.name).await?;
+        }
+        let process = here.shared().archives.process.get_or_init(|| here.secret());
+        self.archive.claim(here.id(), here.start(), process).await
     }
 
     /// A number that is another one if the archive is elsewhere. A node's own folder moves with its data directory.
