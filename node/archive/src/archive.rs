@@ -12,6 +12,7 @@ use stator_model::{ArchivedTable, BackupId, ClusterId, DescriptionVersion, NodeI
 use crate::keys::{Cipher, Wrapped, derive};
 use crate::object::{Draft, Head, Object, Seal, head_bytes};
 use crate::record::Record;
+use crate::shared::Cache;
 use crate::{Bucket, Error, Listed, Scratch, Verifier, names};
 
 /// Bytes that are asked for first: most directories are shorter, and so are the packs of a quiet table.
@@ -26,6 +27,8 @@ pub struct Sizes {
     pub frame: usize,
     /// A pack, and a part of a base.
     pub object: usize,
+    /// The most that a table adds to a shared pack.
+    pub share: usize,
     /// A pack that is rolled up of others.
     pub rolled: usize,
     /// The changes that one walk sorts in memory. More go to a temporary file.
@@ -34,8 +37,13 @@ pub struct Sizes {
 
 impl Sizes {
     /// Those of a server.
-    pub const SERVER: Self =
-        Self { frame: 1 << 20, object: 8 << 20, rolled: 32 << 20, sorted: 32 << 20 };
+    pub const SERVER: Self = Self {
+        frame: 1 << 20,
+        object: 8 << 20,
+        share: 256 << 10,
+        rolled: 32 << 20,
+        sorted: 32 << 20,
+    };
 }
 
 /// The archives of all clusters in one bucket. It writes those of one cluster.
@@ -50,10 +58,12 @@ pub struct Archive {
     pub(crate) scratch: Scratch,
     /// Data keys that are known to be in the bucket, by the names of their objects.
     keys: Mutex<BTreeMap<String, [u8; 32]>>,
-    /// Objects that were found damaged or missing. Plans do without them.
+    /// Objects and shares that were found damaged or missing, by their identities. Plans do without them.
     unreadable: Arc<Mutex<BTreeMap<String, Error>>>,
     /// Whether plans make sure that the parts of a base can be read, and not only that they are listed.
     pub(crate) opens_parts: bool,
+    pub(crate) cache: Mutex<Cache>,
+    pub(crate) filling_cache: futures_util::lock::Mutex<()>,
 }
 
 impl Archive {
@@ -64,9 +74,22 @@ impl Archive {
         (ring, seed): (BTreeMap<u32, [u8; 32]>, [u8; 32]),
         (sizes, scratch): (Sizes, Scratch),
     ) -> Self {
-        let (drawn, keys, unreadable) = Default::default();
+        let (drawn, keys, unreadable, cache, filling_cache) = Default::default();
         let opens_parts = false;
-        Self { bucket, cluster, ring, seed, drawn, sizes, scratch, keys, unreadable, opens_parts }
+        Self {
+            bucket,
+            cluster,
+            ring,
+            seed,
+            drawn,
+            sizes,
+            scratch,
+            keys,
+            unreadable,
+            opens_parts,
+            cache,
+            filling_cache,
+        }
     }
 
     /// One that has nothing but the bucket and the ring, as a new process.
@@ -367,25 +390,39 @@ impl Archive {
         Ok(key)
     }
 
-    async fn head(&self, name: &str) -> Result<Head, Error> {
+    async fn head(&self, name: &str, first_bytes: usize) -> Result<Head, Error> {
         let get = async |bytes: usize| {
             self.bucket
                 .get(name, 0..bytes as u64)
                 .await
                 .map_err(|error| Error::of_bucket(name, error))
         };
-        let first = get(FIRST_BYTES).await?;
+        let first = get(first_bytes).await?;
         let needed = head_bytes(name, &first)?;
-        Head::read(name, if needed > FIRST_BYTES { get(needed).await? } else { first })
+        Head::read(name, if needed > first_bytes { get(needed).await? } else { first })
     }
 
     async fn open_plain(&self, name: &str) -> Result<Object, Error> {
-        self.head(name).await?.open(name, None)
+        self.head(name, FIRST_BYTES).await?.open(name, None)
     }
 
     /// Reads the directory of an object.
     pub(crate) async fn open(&self, name: &str) -> Result<Object, Error> {
-        let head = self.head(name).await?;
+        self.open_with(name, FIRST_BYTES).await
+    }
+
+    /// Reads all of an object by one request, and checks it.
+    pub(crate) async fn open_whole(&self, listed: &Listed) -> Result<Object, Error> {
+        // No pack that is read so is longer.
+        let most = 4 * Sizes::SERVER.rolled;
+        let bytes = usize::try_from(listed.bytes).unwrap_or(most).clamp(FIRST_BYTES, most);
+        let object = self.open_with(&listed.name, bytes).await?;
+        object.check_whole().map(|()| object)
+    }
+
+    /// Reads the directory of an object, and its frames if it has no more than so many bytes.
+    pub(crate) async fn open_with(&self, name: &str, first_bytes: usize) -> Result<Object, Error> {
+        let head = self.head(name, first_bytes).await?;
         let cipher = match &head.seal {
             Some(Seal { key, salt }) => {
                 Some(Cipher::new(&self.data_key(&key_name(name, key)).await?, salt, name))
@@ -402,10 +439,23 @@ impl Archive {
             reads.push(self.read_frame(object, *frame));
         }
         let mut records = Vec::new();
-        for read in join_all(reads).await {
-            records.extend(read.inspect_err(|error| self.avoid(error))?);
+        for (read, (object, _)) in join_all(reads).await.into_iter().zip(frames) {
+            if let Some(error) = read.as_ref().err().filter(|it| it.unreadable().is_some()) {
+                lock(&self.unreadable).insert(object.identity(), error.clone());
+                lock(&self.cache).retain(|name| name != object.name);
+            }
+            records.extend(read?);
         }
         Ok(records)
+    }
+
+    /// Reads all records of an object, only to see that it can.
+    pub(crate) async fn read_all(&self, object: &Arc<Object>) -> Result<(), Error> {
+        let frames: Vec<_> = object.frames().map(|frame| (Arc::clone(object), frame)).collect();
+        for frames in frames.chunks(AT_ONCE) {
+            self.read(frames).await?;
+        }
+        Ok(())
     }
 
     async fn read_frame(&self, object: &Object, frame: usize) -> Result<Vec<Record>, Error> {
@@ -433,8 +483,9 @@ impl Archive {
 
     /// Gives the objects of a table another try: they may have been repaired.
     pub(crate) fn forgive(&self, table: &ArchivedTable) {
-        let folder = names::table(table);
-        lock(&self.unreadable).retain(|name, _| !name.starts_with(&folder));
+        let (folder, share) = (names::table(table), names::share("", table.id));
+        lock(&self.unreadable)
+            .retain(|name, _| !name.starts_with(&folder) && !name.ends_with(&share));
     }
 }
 
@@ -443,6 +494,6 @@ fn key_name(beside: &str, id: &[u8; 16]) -> String {
     format!("{}/keys/{}", beside.split('/').next().unwrap_or_default(), names::hex(id))
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

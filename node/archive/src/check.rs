@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use stator_model::ArchivedTable;
 
-use crate::archive::AT_ONCE;
-use crate::{Archive, Error, Promises, Verdict, names};
+use crate::shared::Share;
+use crate::{Archive, Error, Listed, Promises, Verdict, names};
 
 /// What a check has found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -39,22 +39,25 @@ impl Archive {
             self.forgive(table);
         }
         let (verifier, mut findings) = (self.verifier_with_findings(), Findings::default());
-        let listed = self.list(&names::table(table)).await?;
-        for object in listed.iter().filter(|it| it.name.as_str() > after) {
-            match verifier.0.read_all(&object.name).await {
+        for (object, share) in verifier.0.objects_after(table, after).await? {
+            let opened = match share {
+                Some(share) => share,
+                None => {
+                    let opened = verifier.0.open(&object.name).await;
+                    opened.map(Arc::new).inspect_err(|error| self.avoid(error))
+                }
+            };
+            match async { verifier.0.read_all(&opened?).await }.await {
                 // Deleted since it was listed. If a base needs it, that is found below.
                 Err(Error::Missing(name)) if name == object.name => {}
-                Err(error) if error.unreadable().is_some() => {
-                    self.avoid(&error);
-                    findings.unreadable.push(error);
-                }
+                Err(error) if error.unreadable().is_some() => findings.unreadable.push(error),
                 read => read?,
             }
             (findings.objects, findings.bytes) =
                 (findings.objects + 1, findings.bytes + object.bytes);
             if !goes_on() {
                 findings.unreadable.dedup();
-                return Ok(Findings { next: Some(object.name.clone()), ..findings });
+                return Ok(Findings { next: Some(object.name), ..findings });
             }
         }
         let verdict = verifier.verify(table, promises).await?;
@@ -64,12 +67,25 @@ impl Archive {
         Ok(Findings { verdict, ..findings })
     }
 
-    async fn read_all(&self, name: &str) -> Result<(), Error> {
-        let object = Arc::new(self.open(name).await?);
-        let frames: Vec<_> = object.frames().map(|frame| (Arc::clone(&object), frame)).collect();
-        for frames in frames.chunks(AT_ONCE) {
-            self.read(frames).await?;
+    /// The objects that have anything of a table and whose names follow `after`, in order. Of a shared pack only the share counts.
+    async fn objects_after(
+        &self,
+        table: &ArchivedTable,
+        after: &str,
+    ) -> Result<Vec<(Listed, Option<Share>)>, Error> {
+        let (folder, mut objects) = (names::table(table), Vec::new());
+        // Shared packs come first by their names.
+        if after < folder.as_str() {
+            for pack in self.packs(table).await? {
+                let Some(share) = pack.share else { continue };
+                let place = share.as_ref().map_or(0..0, |it| it.place());
+                objects
+                    .push((Listed { bytes: place.end - place.start, ..pack.listed }, Some(share)));
+            }
+            objects.sort_by(|(left, _), (right, _)| left.name.cmp(&right.name));
         }
-        Ok(())
+        objects.extend(self.list(&folder).await?.into_iter().map(|object| (object, None)));
+        objects.retain(|(object, _)| object.name.as_str() > after);
+        Ok(objects)
     }
 }

@@ -3,7 +3,7 @@
 //! It holds two things of a table, and both are rectangles of key range and time:
 //!
 //! - A **section** of the log has all changes of a range after one timestamp and up to another, each with the item before and after.
-//!   A **pack** is an object with sections.
+//!   A **pack** is an object with sections: of one table or, for its first hours, of many.
 //! - A **base** has the items of a range, in **parts** that were read one after the other.
 //!
 //! ```text
@@ -27,6 +27,7 @@ mod check;
 mod cover;
 mod error;
 mod inventory;
+mod join;
 mod keys;
 mod log;
 mod names;
@@ -36,6 +37,7 @@ mod plan;
 mod record;
 mod retention;
 mod roll_up;
+mod shared;
 mod sort;
 mod verify;
 mod walk;
@@ -50,6 +52,7 @@ pub use ownership::{Forming, Ownership};
 pub use plan::Plan;
 pub use record::Change;
 pub use retention::{GRACE_MILLIS, Needs};
+pub use shared::{RolledShares, SharedPack};
 pub use sort::{Scratch, ScratchFile, in_memory};
 pub use verify::{Promises, Verdict, Verifier};
 pub use walk::{NetChanges, Walk};

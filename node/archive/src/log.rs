@@ -9,6 +9,7 @@ use crate::archive::AT_ONCE;
 use crate::names::{self, PackName};
 use crate::object::{Draft, Extent, Object, Section};
 use crate::record::Record;
+use crate::shared::Share;
 use crate::{Archive, Change, Error, Listed};
 
 /// A pack that is being made.
@@ -60,10 +61,9 @@ impl Archive {
         draft: Draft,
         rolled_in: Option<&str>,
     ) -> Result<(), Error> {
-        let after = draft.extents().map(|extent| extent.after).min();
-        let until = draft.extents().map(|extent| extent.until).max();
-        let Some((after, until)) = after.zip(until) else { return Ok(()) };
-        let name = PackName { after, until, is_rolled: rolled_in.is_some() };
+        let Some(name) = PackName::spanning(draft.extents(), rolled_in.is_some()) else {
+            return Ok(());
+        };
         self.put(&name.write(table, rolled_in, &self.unique()), draft).await
     }
 
@@ -72,22 +72,44 @@ impl Archive {
     /// # Errors
     /// If the store fails.
     pub async fn last_change(&self, table: &ArchivedTable) -> Result<Option<Timestamp>, Error> {
-        Ok(self.packs(table).await?.iter().map(|pack| pack.says.until).max())
+        Ok(Log::new(self.packs(table).await?, KeyRange::ALL).last_change)
     }
 
-    /// The packs of a table, by their names.
+    /// The shares of a table, and then its own packs.
     pub(crate) async fn packs(&self, table: &ArchivedTable) -> Result<Vec<FoundPack>, Error> {
-        let found =
-            |listed: Listed| Some(FoundPack { says: PackName::read(&listed.name)?, listed });
-        Ok(self.list(&names::log(table)).await?.into_iter().filter_map(found).collect())
+        // IMPORTANT: in this order. What has left the shared packs by then is in those of the table.
+        let mut packs = self.shares(table).await?;
+        packs.extend(self.list_packs(&names::log(table)).await?);
+        // A damaged pack from before or after the table's log has nothing that continues it.
+        let known = packs.iter().filter(|pack| !matches!(pack.share, Some(Err(_))));
+        let whole = known.map(|pack| pack.says).reduce(PackName::with);
+        packs.retain(|pack| whole.is_none_or(|whole| pack.says.touches(whole)));
+        Ok(packs)
+    }
+
+    /// The packs in a folder, by their names.
+    pub(crate) async fn list_packs(&self, folder: &str) -> Result<Vec<FoundPack>, Error> {
+        let found = |listed: Listed| {
+            Some(FoundPack { says: PackName::read(&listed.name)?, listed, share: None })
+        };
+        Ok(self.list(folder).await?.into_iter().filter_map(found).collect())
+    }
+
+    async fn open_pack(&self, pack: &FoundPack) -> Result<Arc<Object>, Error> {
+        match &pack.share {
+            Some(share) => share.clone(),
+            None => self.open_unless_avoided(&pack.listed.name).await.map(Arc::new),
+        }
     }
 }
 
-/// A pack in a listing.
-#[derive(Clone, Debug)]
+/// A pack in a listing, or the share that a table has of one.
+#[derive(Clone)]
 pub(crate) struct FoundPack {
     pub(crate) listed: Listed,
+    /// For a share, what the name would say if it were a small pack of its table.
     pub(crate) says: PackName,
+    pub(crate) share: Option<Share>,
 }
 
 /// A section, and the pack that it is in.
@@ -98,6 +120,10 @@ pub(crate) struct FoundSection {
 }
 
 impl FoundSection {
+    pub(crate) fn all_of(pack: &Arc<Object>) -> impl Iterator<Item = Self> {
+        pack.sections.iter().map(|it| Self { pack: Arc::clone(pack), section: it.clone() })
+    }
+
     pub(crate) fn frames(&self) -> impl Iterator<Item = (Arc<Object>, usize)> {
         self.section.frames.clone().map(|frame| (Arc::clone(&self.pack), frame))
     }
@@ -108,6 +134,8 @@ pub(crate) struct Log {
     /// Sections that lie outside of this are left out.
     range: KeyRange,
     unread: Vec<FoundPack>,
+    /// Where the last of all its packs ends.
+    pub(crate) last_change: Option<Timestamp>,
     /// In the order in which they begin.
     pub(crate) sections: Vec<FoundSection>,
     /// The packs that are damaged or missing.
@@ -115,8 +143,9 @@ pub(crate) struct Log {
 }
 
 impl Log {
-    pub(crate) const fn new(packs: Vec<FoundPack>, range: KeyRange) -> Self {
-        Self { range, unread: packs, sections: Vec::new(), unreadable: Vec::new() }
+    pub(crate) fn new(packs: Vec<FoundPack>, range: KeyRange) -> Self {
+        let last_change = packs.iter().map(|pack| pack.says.until).max();
+        Self { range, unread: packs, last_change, sections: Vec::new(), unreadable: Vec::new() }
     }
 
     /// Reads the directories of all packs that may have changes after one timestamp and up to the other.
@@ -131,11 +160,11 @@ impl Log {
         for packs in needed.chunks(AT_ONCE) {
             let mut opened = Vec::new();
             for pack in packs {
-                opened.push(archive.open_unless_avoided(&pack.listed.name));
+                opened.push(archive.open_pack(pack));
             }
             for (opened, pack) in join_all(opened).await.into_iter().zip(packs) {
                 match opened {
-                    Ok(object) => self.add(&Arc::new(object)),
+                    Ok(object) => self.add(&object),
                     Err(error) if error.unreadable().is_some() => {
                         self.unreadable.push((pack.says, error));
                     }
@@ -148,10 +177,9 @@ impl Log {
     }
 
     fn add(&mut self, pack: &Arc<Object>) {
-        let is_inside = |it: &&Section| !it.extent.range.intersect(&self.range).is_empty();
-        let found =
-            |section: &Section| FoundSection { pack: Arc::clone(pack), section: section.clone() };
-        self.sections.extend(pack.sections.iter().filter(is_inside).map(found));
+        let is_inside =
+            |it: &FoundSection| !it.section.extent.range.intersect(&self.range).is_empty();
+        self.sections.extend(FoundSection::all_of(pack).filter(is_inside));
     }
 
     /// The sections that have a part of a range, and their extents, in the order in which they begin.

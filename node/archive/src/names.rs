@@ -7,6 +7,7 @@
 //! CLUSTER/keys/KEY                                        a data key, encrypted under a key of the ring
 //! CLUSTER/inventory/INDEX                                 what the catalog had at that index of its log; the highest counts
 //! CLUSTER/backups/BACKUP                                  the record of a backup
+//! CLUSTER/log/AFTER-UNTIL-UNIQUE.pack or .rolled          a pack that tables share, or one that is merged of those
 //! CLUSTER/tables/NAME/ID/about/VERSION                    the description of the table
 //! CLUSTER/tables/NAME/ID/log/HOUR/AFTER-UNTIL-UNIQUE.pack or .rolled
 //! CLUSTER/tables/NAME/ID/bases/START-END-UNIQUE           the list of the parts of a base
@@ -15,7 +16,9 @@
 //!
 //! Timestamps, and the hashes at which a range starts and ends, have 16 hexadecimal digits: a reader picks objects by their names.
 
-use stator_model::{ArchivedTable, KeyRange, Timestamp};
+use stator_model::{ArchivedTable, ClusterId, KeyRange, TableId, Timestamp};
+
+use crate::object::Extent;
 
 /// What the object of a probe has in its name, after the node.
 pub(crate) const PROBE: &str = "-probe-";
@@ -30,6 +33,15 @@ pub(crate) fn about(of: &ArchivedTable) -> String {
 
 pub(crate) fn log(of: &ArchivedTable) -> String {
     format!("{}/log", table(of))
+}
+
+pub(crate) fn shared_log(cluster: ClusterId) -> String {
+    format!("{cluster}/log")
+}
+
+/// What a process calls the share that a table has of a pack. No object has this name.
+pub(crate) fn share(pack: &str, table: TableId) -> String {
+    format!("{pack} {table}")
 }
 
 pub(crate) fn bases(of: &ArchivedTable) -> String {
@@ -71,13 +83,38 @@ pub(crate) struct PackName {
 }
 
 impl PackName {
+    /// That of a pack with these extents, if there are any.
+    pub(crate) fn spanning<'a>(
+        extents: impl Iterator<Item = &'a Extent>,
+        is_rolled: bool,
+    ) -> Option<Self> {
+        extents.map(|it| Self { after: it.after, until: it.until, is_rolled }).reduce(Self::with)
+    }
+
+    /// The same, from the earlier beginning to the later end.
+    pub(crate) fn with(self, other: Self) -> Self {
+        Self { after: self.after.min(other.after), until: self.until.max(other.until), ..self }
+    }
+
+    /// Whether their times overlap, or one begins where the other ends.
+    pub(crate) fn touches(self, other: Self) -> bool {
+        self.after <= other.until && other.after <= self.until
+    }
+
+    /// The hour in which it ends, as folders are named.
+    pub(crate) fn hour(self) -> String {
+        self.until.millis().to_string().split(':').take(1).collect()
+    }
+
     /// The whole name, in the folder of the hour in which it ends unless another is given.
     pub(crate) fn write(self, of: &ArchivedTable, hour: Option<&str>, unique: &str) -> String {
-        let moment = self.until.millis().to_string();
-        let hour = hour.or_else(|| moment.split(':').next()).unwrap_or_default();
+        self.write_in(&format!("{}/{}", log(of), hour.unwrap_or(&self.hour())), unique)
+    }
+
+    pub(crate) fn write_in(self, folder: &str, unique: &str) -> String {
         let kind = if self.is_rolled { "rolled" } else { "pack" };
         let (after, until) = (self.after.bits(), self.until.bits());
-        format!("{}/{hour}/{after:016x}-{until:016x}-{unique}.{kind}", log(of))
+        format!("{folder}/{after:016x}-{until:016x}-{unique}.{kind}")
     }
 
     pub(crate) fn read(name: &str) -> Option<Self> {

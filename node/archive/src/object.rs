@@ -14,11 +14,11 @@ use std::ops::Range;
 
 use bytes::{Buf, BufMut, Bytes};
 use prost::Message;
-use stator_model::{KeyRange, Timestamp, pause};
+use stator_model::{KeyRange, TableId, Timestamp, pause};
 
-use crate::Error;
 use crate::keys::Cipher;
 use crate::record::Record;
+use crate::{Error, names};
 
 const MAGIC: &[u8; 4] = b"STAR";
 const VERSION: u8 = 1;
@@ -41,7 +41,7 @@ struct Directory {
     /// Their frames follow each other.
     #[prost(message, repeated, tag = "2")]
     sections: Vec<Heading>,
-    /// All that an object without frames holds.
+    /// All that an object without frames holds. In a merged pack: what it replaces.
     #[prost(bytes = "bytes", tag = "3")]
     content: Bytes,
 }
@@ -66,6 +66,9 @@ struct Heading {
     until: u64,
     #[prost(uint32, tag = "5")]
     frames: u32,
+    /// The id of its table in a shared pack, else empty.
+    #[prost(bytes = "vec", tag = "6")]
+    table: Vec<u8>,
 }
 
 /// A range of keys during a stretch of time.
@@ -81,6 +84,8 @@ pub(crate) struct Extent {
 pub(crate) struct Section {
     pub(crate) extent: Extent,
     pub(crate) frames: Range<usize>,
+    /// Only in a shared pack.
+    pub(crate) table: Option<TableId>,
 }
 
 /// With what an object is encrypted.
@@ -90,6 +95,7 @@ pub(crate) struct Seal {
 }
 
 /// An object that is being made.
+#[derive(Clone)]
 pub(crate) struct Draft {
     frame_bytes: usize,
     /// Compressed.
@@ -141,7 +147,19 @@ impl Draft {
     pub(crate) fn end_section(&mut self, extent: Extent) {
         self.end_frame();
         let first = self.sections.last().map_or(0, |section| section.frames.end);
-        self.sections.push(Section { extent, frames: first..self.frames.len() });
+        self.sections.push(Section { extent, frames: first..self.frames.len(), table: None });
+    }
+
+    /// Adds the sections of another draft as those of a table.
+    pub(crate) fn append(&mut self, table: TableId, other: Self) {
+        let mut frames = other.frames.into_iter();
+        for section in other.sections {
+            let first = self.frames.len();
+            self.frames.extend(frames.by_ref().take(section.frames.len()));
+            let frames = first..self.frames.len();
+            self.sections.push(Section { frames, table: Some(table), ..section });
+        }
+        self.bytes += other.bytes;
     }
 
     fn end_frame(&mut self) {
@@ -162,12 +180,13 @@ impl Draft {
         };
         let frames: Vec<_> = (0..).zip(self.frames).map(|(at, frame)| seal(at, frame)).collect();
         let frame = |it: &Vec<u8>| Frame { bytes: count(it.len()), checksum: crc32c::crc32c(it) };
-        let heading = |Section { extent: Extent { range, after, until }, frames }| Heading {
+        let heading = |Section { extent: Extent { range, after, until }, frames, table }| Heading {
             start: range.start,
             end: range.end,
             after: after.bits(),
             until: until.bits(),
             frames: count(frames.len()),
+            table: table.map(|id| id.as_bytes().to_vec()).unwrap_or_default(),
         };
         let directory = Directory {
             frames: frames.iter().map(frame).collect(),
@@ -276,6 +295,7 @@ impl Head {
             Section {
                 extent: Extent { range: KeyRange { start: it.start, end: it.end }, after, until },
                 frames,
+                table: it.table.try_into().ok().map(TableId::from_bytes),
             }
         };
         let sections = sections.into_iter().map(section).collect();
@@ -289,42 +309,119 @@ impl Head {
             (start..end, frame.checksum)
         };
         let frames = frames.into_iter().map(place).collect();
-        let whole = (self.first.len() as u64 >= end).then(|| Bytes::copy_from_slice(&self.first));
-        Ok(Object { name: name.to_owned(), sections, content, frames, cipher, whole })
+        let is_whole = self.first.len() as u64 >= end;
+        let fetched =
+            self.first.get(self.frames_at..).filter(|_| is_whole).map(Bytes::copy_from_slice);
+        let name = name.to_owned();
+        Ok(Object {
+            name,
+            share_of: None,
+            sections,
+            content,
+            first_frame: 0,
+            frames,
+            cipher,
+            fetched,
+        })
     }
 }
 
-/// An object whose directory is read.
+/// An object whose directory is read, or the share that one table has of it.
 pub(crate) struct Object {
     pub(crate) name: String,
+    pub(crate) share_of: Option<TableId>,
     pub(crate) sections: Vec<Section>,
     pub(crate) content: Bytes,
+    /// The number of the first of `frames`.
+    first_frame: usize,
     /// Where each is, and its checksum.
     frames: Vec<(Range<u64>, u32)>,
     cipher: Option<Cipher>,
-    /// All of it, if that came with the directory.
-    whole: Option<Bytes>,
+    /// The bytes of all these frames, if they came with the directory.
+    fetched: Option<Bytes>,
 }
 
 impl Object {
+    /// Its name, or that of the share. A damaged frame does not spoil the shares of other tables.
+    pub(crate) fn identity(&self) -> String {
+        self.share_of.map_or_else(|| self.name.clone(), |table| names::share(&self.name, table))
+    }
+
+    pub(crate) fn extents(&self) -> impl Iterator<Item = &Extent> {
+        self.sections.iter().map(|section| &section.extent)
+    }
+
     pub(crate) fn frames(&self) -> Range<usize> {
-        0..self.frames.len()
+        self.first_frame..self.first_frame + self.frames.len()
+    }
+
+    /// Where its frames are in the stored object.
+    pub(crate) fn place(&self) -> Range<u64> {
+        let ends = self.frames.first().zip(self.frames.last());
+        ends.map_or(0..0, |((first, _), (last, _))| first.start..last.end)
+    }
+
+    /// Bytes of memory that it takes, about.
+    pub(crate) fn memory(&self) -> usize {
+        let bytes = self.content.len() + self.fetched.as_ref().map_or(0, Bytes::len);
+        size_of::<Self>() + size_of_val(&*self.sections) + size_of_val(&*self.frames) + bytes
+    }
+
+    /// What a shared pack has of a table. It does not hold on to the frames of other tables.
+    pub(crate) fn share(&self, table: TableId) -> Option<Self> {
+        let sections = self.sections.iter().filter(|section| section.table == Some(table));
+        let sections: Vec<_> = sections.cloned().collect();
+        let frames = sections.first()?.frames.start..sections.last()?.frames.end;
+        let share = Self {
+            name: self.name.clone(),
+            share_of: Some(table),
+            sections,
+            content: Bytes::new(),
+            first_frame: frames.start,
+            frames: self.frames.get(frames)?.to_vec(),
+            cipher: self.cipher.clone(),
+            fetched: None,
+        };
+        let fetched = self.fetched(&share.place()).as_deref().map(Bytes::copy_from_slice);
+        Some(Self { fetched, ..share })
     }
 
     /// The bytes of a frame if they are here, or else where they are.
     pub(crate) fn find(&self, frame: usize) -> Result<Bytes, Range<u64>> {
-        let place = self.frames.get(frame).map_or(0..0, |(place, _)| place.clone());
-        let at = |offset| usize::try_from(offset).unwrap_or(usize::MAX);
-        self.whole.as_ref().map(|whole| whole.slice(at(place.start)..at(place.end))).ok_or(place)
+        let place = self.frame(frame).map_or(0..0, |(place, _)| place.clone());
+        self.fetched(&place).ok_or(place)
     }
 
     /// The records in the bytes of a frame.
     pub(crate) fn records(&self, frame: usize, bytes: &[u8]) -> Result<Vec<Record>, Error> {
-        if self.frames.get(frame).is_none_or(|(_, checksum)| *checksum != crc32c::crc32c(bytes)) {
-            return Err(damaged(&self.name, "the checksum of a frame does not fit"));
-        }
+        self.check_frame(frame, bytes)?;
         let bytes = unpack(&self.name, self.cipher.as_ref(), frame as u64, bytes)?;
         Record::all_of(bytes).ok_or_else(|| damaged(&self.name, "a frame makes no sense"))
+    }
+
+    /// Fails unless all its frames are here, and their checksums fit.
+    pub(crate) fn check_whole(&self) -> Result<(), Error> {
+        self.frames().try_for_each(|frame| {
+            pause::point();
+            let bytes = self.find(frame).map_err(|_| damaged(&self.name, "it is cut short"))?;
+            self.check_frame(frame, &bytes)
+        })
+    }
+
+    fn check_frame(&self, frame: usize, bytes: &[u8]) -> Result<(), Error> {
+        let fits =
+            self.frame(frame).is_some_and(|(_, checksum)| *checksum == crc32c::crc32c(bytes));
+        fits.then_some(())
+            .ok_or_else(|| damaged(&self.name, "the checksum of a frame does not fit"))
+    }
+
+    fn frame(&self, number: usize) -> Option<&(Range<u64>, u32)> {
+        self.frames.get(number.checked_sub(self.first_frame)?)
+    }
+
+    fn fetched(&self, place: &Range<u64>) -> Option<Bytes> {
+        let at = |offset: u64| usize::try_from(offset.checked_sub(self.place().start)?).ok();
+        Some(self.fetched.as_ref()?.slice(at(place.start)?..at(place.end)?))
     }
 }
 

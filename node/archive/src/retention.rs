@@ -35,6 +35,15 @@ struct Kept {
     names: BTreeSet<String>,
     /// All packs that have anything after this.
     log_after: Timestamp,
+    /// The times of the shares that are needed. Packs of the table may have taken their place by now.
+    shares: Vec<PackName>,
+}
+
+impl Kept {
+    fn has_time_of(&self, pack: PackName) -> bool {
+        let overlaps = |share: &PackName| pack.after < share.until && share.after < pack.until;
+        pack.until > self.log_after || self.shares.iter().any(overlaps)
+    }
 }
 
 impl Archive {
@@ -65,7 +74,7 @@ impl Archive {
         for (folder, objects) in folders {
             if names::folder(folder) == log {
                 let is_unneeded = |it: &Listed| {
-                    PackName::read(&it.name).is_some_and(|pack| pack.until <= kept.log_after)
+                    PackName::read(&it.name).is_some_and(|pack| !kept.has_time_of(pack))
                         && !kept.names.contains(&it.name)
                 };
                 going.extend(objects.into_iter().filter(|it| !is_young(it) && is_unneeded(it)));
@@ -77,7 +86,10 @@ impl Archive {
             }
         }
         // The newest description goes last of all.
-        if going.len() + about.len() < listed.len() || *needs != Needs::default() {
+        if going.len() + about.len() < listed.len()
+            || *needs != Needs::default()
+            || self.shares(table).await?.iter().any(|it| matches!(it.share, Some(Ok(_))))
+        {
             about.pop();
         }
         going.extend(about.into_iter().filter(|it| !is_young(it)));
@@ -88,7 +100,7 @@ impl Archive {
     }
 
     async fn kept(&self, table: &ArchivedTable, needs: &Needs) -> Result<Kept, Error> {
-        let mut kept = Kept { names: BTreeSet::new(), log_after: END };
+        let mut kept = Kept { names: BTreeSet::new(), log_after: END, shares: Vec::new() };
         if *needs == Needs::default() {
             return Ok(kept);
         }
@@ -115,8 +127,11 @@ impl Archive {
             }
             for piece in pieces {
                 kept.names.insert(piece.base.name.clone());
-                let sections = piece.sections.iter().filter(|_| !planted!(NeededLogDeleted));
-                kept.names.extend(sections.map(|found| found.pack.name.clone()));
+                for found in piece.sections.iter().filter(|_| !planted!(NeededLogDeleted)) {
+                    kept.names.insert(found.pack.name.clone());
+                    let shared = found.pack.share_of.map(|_| &found.section.extent);
+                    kept.shares.extend(PackName::spanning(shared.into_iter(), false));
+                }
             }
         }
         Ok(kept)

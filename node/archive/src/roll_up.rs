@@ -1,37 +1,47 @@
-//! Makes few packs of the many small ones of an hour, so that a month of log is a short listing.
+//! Makes few packs of the many small ones and the shares of an hour, so that a month of log is a short listing, and lies in the
+//! folder of its table.
 //!
 //! A small pack is deleted only if packs that were rolled up an hour ago or earlier have all that it has. So a pack that comes late
 //! is not lost, a reader has an hour to finish, and two nodes may do this at the same time.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use stator_model::{ArchivedTable, KeyRange, Timestamp, UnixMillis, planted};
 
 use crate::archive::AT_ONCE;
 use crate::cover::{self, END};
+use crate::join::Joining;
 use crate::log::{FoundPack, FoundSection, Log};
-use crate::object::{Draft, Extent};
-use crate::{Archive, Error, names};
+use crate::object::Extent;
+use crate::{Archive, Error, RolledShares, names};
 
 const HOUR_MILLIS: u64 = 60 * 60 * 1000;
 /// How long after its end an hour is rolled up: few packs come later.
 const SETTLED_MILLIS: u64 = 10 * 60 * 1000;
 
 impl Archive {
-    /// Rolls up the hours of a table's log that are over, and deletes what was rolled up before.
+    /// Rolls up the hours of a table's log that are over. Of what was rolled up before, it deletes the table's own packs, and adds
+    /// the shares to `shares`.
     ///
     /// # Errors
     /// If the store fails. After a damaged object it goes on with the other hours, and returns that error in the end.
-    pub async fn roll_up(&self, table: &ArchivedTable, now: UnixMillis) -> Result<(), Error> {
+    pub async fn roll_up(
+        &self,
+        table: &ArchivedTable,
+        now: UnixMillis,
+        shares: &mut RolledShares,
+    ) -> Result<(), Error> {
         let mut hours: BTreeMap<String, Vec<FoundPack>> = BTreeMap::new();
         for pack in self.packs(table).await? {
-            let hour = names::last(names::folder(&pack.listed.name)).to_owned();
+            let hour = match pack.share {
+                Some(_) => pack.says.hour(),
+                None => names::last(names::folder(&pack.listed.name)).to_owned(),
+            };
             hours.entry(hour).or_default().push(pack);
         }
         let mut outcome = Ok(());
         for (hour, packs) in hours {
-            match self.roll_hour(table, &hour, packs, now).await {
+            match self.roll_hour((table, &hour), packs, now, shares).await {
                 Err(error) if error.unreadable().is_some() => outcome = Err(error),
                 done => done?,
             }
@@ -41,28 +51,30 @@ impl Archive {
 
     async fn roll_hour(
         &self,
-        table: &ArchivedTable,
-        hour: &str,
+        (table, hour): (&ArchivedTable, &str),
         packs: Vec<FoundPack>,
         now: UnixMillis,
+        shares: &mut RolledShares,
     ) -> Result<(), Error> {
         let (rolled, mut small): (Vec<_>, Vec<_>) =
             packs.into_iter().partition(|it| it.says.is_rolled);
-        let is_over = |pack: &FoundPack| {
+        small.retain(|pack| {
             let end = (pack.says.until.millis().0 / HOUR_MILLIS + 1) * HOUR_MILLIS;
-            now.0 >= end + SETTLED_MILLIS
-        };
-        small.retain(|pack| is_over(pack) && pack.listed.bytes < self.sizes.object as u64 / 2);
-        if small.is_empty() || small.len() == 1 && rolled.is_empty() {
+            let is_small = pack.share.is_some() || pack.listed.bytes < self.sizes.object as u64 / 2;
+            is_small && now.0 >= end + SETTLED_MILLIS
+        });
+        let is_alone = rolled.is_empty() && matches!(&*small, [only] if only.share.is_none());
+        if small.is_empty() || is_alone {
             return Ok(());
         }
         let is_old = rolled.iter().all(|pack| now.0 >= pack.listed.stored.0 + HOUR_MILLIS);
-        let (rolled, small) = (self.all_of(rolled).await?, self.all_of(small).await?);
+        // IMPORTANT: with data keys from the bucket. A pack whose key is only in memory replaces none.
+        let rolled = self.verifier_with_findings().0.all_of(rolled).await?;
+        let small = self.all_of(small).await?;
         let lacking = small.sections.iter().filter(|found| !has(&rolled, &found.section.extent));
         let lacking: Vec<_> = lacking.cloned().collect();
-        let left: BTreeSet<_> = lacking.iter().map(|found| found.pack.name.clone()).collect();
-        let mut done: BTreeSet<_> = small.sections.iter().map(|it| it.pack.name.clone()).collect();
-        done.retain(|name| is_old && (!left.contains(name) || planted!(LatePackRolledAway)));
+        let (left, mut done) = (packs_of(&lacking), packs_of(&small.sections));
+        done.retain(|pack| is_old && (!left.contains(pack) || planted!(LatePackRolledAway)));
         if !done.is_empty() {
             // They are the only copy from now on.
             let frames: Vec<_> = rolled.sections.iter().flat_map(FoundSection::frames).collect();
@@ -70,11 +82,17 @@ impl Archive {
                 self.read(frames).await?;
             }
         }
-        for name in done {
-            self.bucket().delete(&name).await?;
+        for (name, is_shared) in done {
+            match is_shared {
+                true => shares.insert(name, table.id),
+                false => self.bucket().delete(&name).await?,
+            }
         }
-        if left.len() > 1 {
-            self.join(table, hour, lacking).await?;
+        if left.len() > 1 || left.iter().any(|(_, is_shared)| *is_shared) {
+            let mut joining = Joining::new(lacking);
+            while let Some(draft) = joining.next(self).await? {
+                self.put_sections(table, draft, Some(hour)).await?;
+            }
         }
         Ok(())
     }
@@ -84,43 +102,11 @@ impl Archive {
         log.read(self, Timestamp::ZERO, END).await?;
         Ok(log)
     }
+}
 
-    /// Writes these sections anew. Those of one range that follow each other become one.
-    async fn join(
-        &self,
-        table: &ArchivedTable,
-        hour: &str,
-        mut sections: Vec<FoundSection>,
-    ) -> Result<(), Error> {
-        sections.sort_by_cached_key(|found| {
-            let Extent { range, after, .. } = found.section.extent.clone();
-            (range.start, range.end, after)
-        });
-        let (mut draft, mut open) = (Draft::new(self.sizes.frame), None::<Extent>);
-        for found in sections {
-            let next = &found.section.extent;
-            let is_full = draft.bytes() >= self.sizes.rolled;
-            let ends =
-                |open: &mut Extent| is_full || open.range != next.range || open.until < next.after;
-            open.take_if(ends).into_iter().for_each(|extent| draft.end_section(extent));
-            if is_full {
-                let full = std::mem::replace(&mut draft, Draft::new(self.sizes.frame));
-                self.put_sections(table, full, Some(hour)).await?;
-            }
-            let extent = open.get_or_insert_with(|| Extent { until: next.after, ..next.clone() });
-            let frames: Vec<(Arc<_>, usize)> = found.frames().collect();
-            for frames in frames.chunks(AT_ONCE) {
-                let records = self.read(frames).await?;
-                records
-                    .iter()
-                    .filter(|it| it.at > extent.until.bits())
-                    .for_each(|it| draft.push(it));
-            }
-            extent.until = extent.until.max(next.until);
-        }
-        open.into_iter().for_each(|extent| draft.end_section(extent));
-        self.put_sections(table, draft, Some(hour)).await
-    }
+/// The names of the packs that have these sections, and whether each is shared.
+fn packs_of(sections: &[FoundSection]) -> BTreeSet<(String, bool)> {
+    sections.iter().map(|it| (it.pack.name.clone(), it.pack.share_of.is_some())).collect()
 }
 
 /// Whether a log has all changes of an extent.

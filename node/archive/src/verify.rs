@@ -28,6 +28,8 @@ pub struct Verdict {
     pub spans: Vec<Span>,
     /// If [`Until::End`] can be restored: the timestamp up to which all keys have their changes then.
     pub end: Option<Timestamp>,
+    /// See [`Archive::last_change`].
+    pub last_change: Option<Timestamp>,
     /// The objects that are known to be damaged or missing.
     pub unreadable: Vec<Error>,
     /// The promised backups that cannot be restored, and why.
@@ -47,6 +49,7 @@ impl Verifier {
         promises: &Promises,
     ) -> Result<Verdict, Error> {
         let mut survey = Survey::new(&self.0, table, KeyRange::ALL).await?;
+        let last_change = survey.log.last_change;
         let (spans, unreadable) = (survey.spans().await?, survey.unreadable());
         let lack = || Error::Unrestorable { spans: spans.clone(), unreadable: unreadable.clone() };
         let mut lost_backups = Vec::new();
@@ -63,7 +66,7 @@ impl Verifier {
             None => None,
         };
         let end = survey.plan(Until::End).await?.map(|plan| plan.common_until());
-        Ok(Verdict { spans, end, unreadable, lost_backups, lost_window })
+        Ok(Verdict { spans, end, last_change, unreadable, lost_backups, lost_window })
     }
 
     /// The same for one instant of a range, which needs less of the log.

@@ -43,8 +43,10 @@ impl FeatureLevel {
     pub const POLICIES: Self = Self(11);
     /// Backups may be noted as damaged or released, and the archive has an inventory of its cluster.
     pub const VERIFIED_BACKUPS: Self = Self(12);
+    /// Tables share the packs of the archive.
+    pub const SHARED_PACKS: Self = Self(13);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
-    pub const NEXT: Self = Self(13);
+    pub const NEXT: Self = Self(14);
 
     /// The level with this number.
     pub const fn new(raw: u32) -> Self {
@@ -74,7 +76,7 @@ impl FeatureRange {
     /// What this build can read and write.
     pub const SUPPORTED: Self = Self {
         min: FeatureLevel::ONE_NODE,
-        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::VERIFIED_BACKUPS },
+        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::SHARED_PACKS },
     };
 
     /// From `min` to `max`; `None` if there is no level in it.

@@ -3,6 +3,7 @@
 //! | work | done by | module |
 //! |---|---|---|
 //! | packs of changes, and bases | the leaders of a table's partitions | `packs`, `bases` |
+//! | packs that tables share; their merge | each node; the leader of the catalog | `sharing` |
 //! | whether the store has what is promised | the leader of the catalog | `promises`, `losses` |
 //! | how far all of them are | any node, which asks them | `status` |
 //! | backups, roll-up, retention, new keys, the inventory | the leader of the catalog | [`backups`], `housekeeping`, `inventory` |
@@ -25,6 +26,7 @@ mod probe;
 mod promises;
 mod question;
 mod restore;
+mod sharing;
 mod source;
 mod state;
 mod status;
@@ -62,7 +64,7 @@ const PAUSES: (Duration, Duration) = (Duration::from_millis(200), Duration::from
 pub struct ArchiveSettings {
     /// How large objects get.
     pub sizes: Sizes,
-    /// How often a partition without writes shows the archive that it had none.
+    /// A partition without writes shows the archive at least so often that it had none.
     pub idle_closed_every: Duration,
     /// How often the archive is rolled up, and what is not needed is deleted.
     pub housekeeping_every: Duration,
@@ -72,7 +74,8 @@ impl ArchiveSettings {
     /// Those of a server.
     pub const SERVER: Self = Self {
         sizes: Sizes::SERVER,
-        idle_closed_every: Duration::from_secs(5 * 60),
+        // With the upload, that is within a minute.
+        idle_closed_every: Duration::from_secs(55),
         housekeeping_every: Duration::from_secs(60 * 60),
     };
 }
@@ -92,6 +95,8 @@ pub enum Work {
     Keys,
     /// Keeps the inventory of the cluster in its archive.
     Inventory,
+    /// Merges the packs that tables share.
+    Merge,
 }
 
 /// All that a node has to do now.
@@ -112,6 +117,7 @@ pub fn to_do(picture: &Published) -> Vec<Work> {
         work.push(Work::Housekeeping);
     }
     work.extend(inventory::is_wanted(picture).then_some(Work::Inventory));
+    work.extend(sharing::merges(picture).then_some(Work::Merge));
     if picture.catalog.object_stores().any(|store| !store.keys.0.is_empty()) {
         work.push(Work::Keys);
     }
@@ -130,6 +136,7 @@ pub async fn run(here: &impl Environment, work: Work) {
         Work::Backup(id) => backups::complete(here, id).await,
         Work::Housekeeping => housekeeping::run(here).await,
         Work::Inventory => inventory::run(here).await,
+        Work::Merge => sharing::merge(here).await,
         Work::Keys => stores::keep_keys(here).await,
     }
 }

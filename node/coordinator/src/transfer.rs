@@ -213,8 +213,8 @@ mod tests {
     use stator_catalog::{Catalog, Change};
     use stator_model::transfer::{Export, ExportFormat, ExportView, Extent, Place};
     use stator_model::{
-        ArchivedTable, ClusterId, DEFAULT_STORE, HashSecret, KeyAttribute, KeySchema, KeyType,
-        TableDefinition, TableId, UnixMillis,
+        DEFAULT_STORE, HashSecret, KeyAttribute, KeySchema, KeyType, TableDefinition, TableId,
+        UnixMillis,
     };
 
     use super::*;
@@ -227,7 +227,6 @@ mod tests {
         let (from, to, now) = (UnixMillis(1000), UnixMillis(2000), UnixMillis(1 << 40));
         let table = TableDefinition::new(KeySchema { partition, sort: None });
         let table = Arc::new(table.into_table(id, "gone".to_owned(), secret, from));
-        let archived = ArchivedTable::of(ClusterId([3; 16]), &table);
         let (format, extent) =
             (ExportFormat::Ion, Extent::Incremental { from, to, view: ExportView::NewImage });
         let job = Job {
@@ -242,7 +241,7 @@ mod tests {
         let mut catalog = Catalog::default();
         for (end, kept) in [(None, Some(from)), (Some((now, Ending::Completed)), None)] {
             catalog.apply(&Change::PutJob(Arc::new(Job { end, ..job.clone() })));
-            assert_eq!(needs(&catalog, DEFAULT_STORE, &archived, now).from, kept);
+            assert_eq!(needs(&catalog, DEFAULT_STORE, id, now).from, kept);
         }
     }
 }

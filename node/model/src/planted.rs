@@ -200,6 +200,10 @@ defects! {
     ShownUnarchived,
     /// A pack that came after its hour was rolled up is deleted with the others.
     LatePackRolledAway,
+    /// A shared pack that came after later ones were merged is deleted with them.
+    LatePackMergedAway,
+    /// A shared pack is deleted when one of its tables has rolled its share up.
+    SharedPackSweptEarly,
     /// Retention keeps the bases of a backup, and not the log that leads to its instant.
     NeededLogDeleted,
     /// A table that is restored takes a put of the restore that comes after its end.

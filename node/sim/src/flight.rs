@@ -199,7 +199,11 @@ impl Purpose {
             self,
             Self::Feed(..)
                 | Self::Archive(
-                    Work::Upload(_) | Work::Housekeeping | Work::Keys | Work::Inventory
+                    Work::Upload(_)
+                        | Work::Housekeeping
+                        | Work::Keys
+                        | Work::Inventory
+                        | Work::Merge
                 )
         )
     }

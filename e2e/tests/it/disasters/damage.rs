@@ -72,7 +72,7 @@ async fn a_backup_without_its_objects_is_damaged_until_they_are_back() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_window_begins_after_the_changes_that_the_store_has_lost() {
     let folder = tempfile::tempdir().unwrap();
-    let cluster = with_orders(1, folder.path(), "").await;
+    let mut cluster = with_orders(1, folder.path(), "").await;
     let client = cluster.retrying_client();
     enable_recovery(&client, "orders").await;
     for round in 1..3 {
@@ -80,7 +80,10 @@ async fn a_window_begins_after_the_changes_that_the_store_has_lost() {
         back_up(&cluster, "orders").await;
     }
     let before = until_recovery(&cluster, |recovery| recovery["window"].is_object()).await;
-    files(folder.path(), ".pack").iter().for_each(|pack| fs::remove_file(pack).unwrap());
+    // A merge that is under way would bring some back.
+    cluster.kill_all().await;
+    files(folder.path(), "/log/").iter().for_each(|pack| fs::remove_file(pack).unwrap());
+    cluster.start_all_again().await;
 
     let after = until_recovery(&cluster, has_gap_and_window).await;
     assert!(

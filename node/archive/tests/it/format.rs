@@ -7,6 +7,7 @@ use bytes::Bytes;
 use stator_archive::{Bucket, Error, Promises};
 use stator_model::{KeyRange, Until};
 
+use crate::shared::Tables;
 use crate::table::{HOUR, Table, done, open};
 
 /// A table whose archive has every kind of object.
@@ -20,25 +21,41 @@ fn archived() -> Table {
         if step == 2 { table.split() } else { table.upload() }
     }
     table.wait(2 * HOUR);
-    done(table.archive.roll_up(&table.name, table.now())).expect("it is whole");
+    table.roll_up();
     table.upload();
     table
 }
 
-#[test]
-fn an_archive_of_format_1_is_read() {
-    let (mut table, path) =
-        (archived(), Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/format-1.txt"));
-    let end = table.restored(&KeyRange::ALL, Until::End).unwrap();
-    assert_eq!(end, table.expected(&KeyRange::ALL, table.highest));
-    table.objects("").iter().for_each(|name| done(table.bucket.delete(name)).unwrap());
-    // Each line has the name of an object, and its bytes.
-    for (name, hex) in
-        std::fs::read_to_string(path).unwrap().lines().filter_map(|it| it.split_once(' '))
-    {
-        let byte = |at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap();
+/// Replaces all objects by those of a file. Each line has the name of one, and its bytes.
+fn load(table: &Table, file: &str) {
+    table.objects("").iter().for_each(|name| done(table.bucket.delete(name)).expect("it goes"));
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(file);
+    let text = std::fs::read_to_string(path).expect("it is there");
+    for (name, hex) in text.lines().filter_map(|it| it.split_once(' ')) {
+        let byte = |at| u8::from_str_radix(&hex[at..at + 2], 16).expect("it is hexadecimal");
         table.replace(name, (0..hex.len()).step_by(2).map(byte).collect());
     }
+}
+
+#[test]
+fn shared_and_merged_packs_are_read() {
+    let mut tables = Tables::new(1, 2, &[1]);
+    tables.upload(2);
+    tables.merge_after(0).unwrap();
+    tables.upload(1);
+    load(&tables.all[0], "shared-packs.txt");
+    let before = tables.all[0].objects("").len();
+    tables.merge_after(HOUR).unwrap();
+    assert_eq!(tables.all[0].objects("").len(), before - 2, "the merged pack names two");
+    assert_eq!(tables.are_whole(), [true; 2]);
+}
+
+#[test]
+fn an_archive_of_format_1_is_read() {
+    let mut table = archived();
+    let end = table.restored(&KeyRange::ALL, Until::End).unwrap();
+    assert_eq!(end, table.expected(&KeyRange::ALL, table.highest));
+    load(&table, "format-1.txt");
     table.archive = open(&table.bucket, &[1], 2);
     let findings =
         done(table.archive.check(&table.name, &Promises::default(), "", || true)).unwrap();

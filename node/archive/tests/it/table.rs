@@ -8,7 +8,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use futures_util::FutureExt;
-use stator_archive::{Archive, Bucket, Change, Error, MemoryBucket, Sizes, in_memory};
+use stator_archive::{
+    Archive, Bucket, Change, Error, MemoryBucket, Pack, RolledShares, Sizes, in_memory,
+};
 use stator_model::binary::BinaryItem;
 use stator_model::{
     ArchivedTable, AttributeValue, ClusterId, Item, ItemView, KeyRange, Location, TableId,
@@ -20,7 +22,7 @@ pub(crate) const DAY: u64 = 24 * HOUR;
 pub(crate) const START: u64 = 20_000 * DAY;
 const CLUSTER: ClusterId = ClusterId([0xc1; 16]);
 const KEYS: u8 = 40;
-const TINY: Sizes = Sizes { frame: 150, object: 1000, rolled: 2000, sorted: 2500 };
+const TINY: Sizes = Sizes { frame: 150, object: 1000, share: 500, rolled: 2000, sorted: 2500 };
 
 pub(crate) type Items = Vec<(Location, BinaryItem)>;
 
@@ -60,14 +62,29 @@ impl Table {
         let clock = Arc::new(AtomicU64::new(START));
         let now = Arc::clone(&clock);
         let bucket = Arc::new(MemoryBucket::new(move || UnixMillis(now.load(Ordering::Relaxed))));
+        Self::numbered(seed, 0, ring, (bucket, clock))
+    }
+
+    /// Another table of the cluster, with a process of its own.
+    pub(crate) fn neighbour(&self, seed: u64, number: u8, ring: &[u32]) -> Self {
+        let seed = seed ^ u64::from(number) << 32;
+        Self::numbered(seed, number, ring, (Arc::clone(&self.bucket), Arc::clone(&self.clock)))
+    }
+
+    fn numbered(
+        seed: u64,
+        number: u8,
+        ring: &[u32],
+        (bucket, clock): (Arc<MemoryBucket>, Arc<AtomicU64>),
+    ) -> Self {
         let mut table = Self {
             random: fastrand::Rng::with_seed(seed),
-            archive: open(&bucket, ring, 0),
+            archive: open(&bucket, ring, number),
             bucket,
             name: ArchivedTable {
                 cluster: CLUSTER,
                 name: "orders".to_owned(),
-                id: TableId::from_bytes([7; 16]),
+                id: TableId::from_bytes([7 + number; 16]),
             },
             clock,
             highest: Timestamp::ZERO,
@@ -84,9 +101,14 @@ impl Table {
         UnixMillis(self.clock.load(Ordering::Relaxed))
     }
 
+    /// Time goes by.
+    pub(crate) fn pass(&self, millis: u64) {
+        self.clock.fetch_add(millis, Ordering::Relaxed);
+    }
+
     /// Time goes by, and the table is closed up to then.
     pub(crate) fn wait(&mut self, millis: u64) {
-        self.clock.fetch_add(millis, Ordering::Relaxed);
+        self.pass(millis);
         self.highest = self.highest.after(self.now());
     }
 
@@ -109,6 +131,10 @@ impl Table {
 
     /// Stores a pack with these changes of a range.
     pub(crate) fn put(&self, sections: &[(KeyRange, Timestamp, Timestamp)]) {
+        done(self.archive.put_pack(&self.name, self.pack(sections))).unwrap();
+    }
+
+    pub(crate) fn pack(&self, sections: &[(KeyRange, Timestamp, Timestamp)]) -> Pack {
         let mut pack = self.archive.pack();
         for (range, after, until) in sections {
             let later = &self.changes[self.changes.partition_point(|it| it.at <= *after)..];
@@ -116,7 +142,11 @@ impl Table {
             inside.filter(|it| range.contains(&it.location)).for_each(|it| pack.push(it));
             pack.end_section(range.clone(), *after, *until);
         }
-        done(self.archive.put_pack(&self.name, pack)).unwrap();
+        pack
+    }
+
+    pub(crate) fn roll_up(&self) {
+        done(self.archive.roll_up(&self.name, self.now(), &mut RolledShares::default())).unwrap();
     }
 
     /// Uploads all that is new, as two nodes. Now and then one does not note that it has.
@@ -199,7 +229,16 @@ impl Table {
 
     /// What the archive says.
     pub(crate) fn restored(&self, range: &KeyRange, until: Until) -> Result<Items, Error> {
-        let mut walk = self.archive.walk(done(self.archive.plan(&self.name, range, until))?);
+        self.restored_by(&self.archive, range, until)
+    }
+
+    pub(crate) fn restored_by(
+        &self,
+        archive: &Archive,
+        range: &KeyRange,
+        until: Until,
+    ) -> Result<Items, Error> {
+        let mut walk = archive.walk(done(archive.plan(&self.name, range, until))?);
         let mut all = Vec::new();
         while let Some(items) = done(walk.next())? {
             all.extend(items);

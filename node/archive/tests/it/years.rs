@@ -12,7 +12,7 @@ const ROUND: u64 = 8 * HOUR;
 
 fn keep_house(table: &Table, needs: &Needs) {
     done(table.archive.retain(&table.name, needs, table.now())).expect("it is whole");
-    done(table.archive.roll_up(&table.name, table.now())).expect("it is whole");
+    table.roll_up();
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn small_packs_go_an_hour_after_they_were_rolled_up_and_a_late_one_stays() {
     let counts = |table: &Table| (table.objects(".pack").len(), table.objects(".rolled").len());
     let roll_up_after = |table: &mut Table, millis| {
         table.wait(millis);
-        done(table.archive.roll_up(&table.name, table.now())).unwrap();
+        table.roll_up();
         counts(table)
     };
     let (end, (small, _)) = (table.highest, counts(&table));

@@ -4,11 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use stator_archive::{Error, GRACE_MILLIS, Needs};
+use stator_archive::{Error, GRACE_MILLIS, Needs, RolledShares};
 use stator_catalog::{ArchiveCommand, Catalog, Command};
 use stator_model::{
-    ArchivedTable, Backup, BackupKind, BackupState, DEFAULT_STORE, ObjectStore, PartitionId,
-    UnixMillis,
+    Backup, BackupKind, BackupState, DEFAULT_STORE, ObjectStore, PartitionId, TableId, UnixMillis,
 };
 
 use super::{Store, agreed, leads, losses, store, stores};
@@ -68,6 +67,7 @@ pub async fn keep_house(here: &impl Environment) -> bool {
     for declared in stores(here) {
         if let Ok(store) = store(here, &declared.name) {
             report(here, &declared.name, keep_store(here, &store).await);
+            store.archive.clear_cache();
             let found = losses::look(here, &store).await;
             report(here, &declared.name, found.map(|is_new| has_lost |= is_new));
         }
@@ -98,19 +98,24 @@ async fn keep_store(here: &impl Environment, store: &Store) -> Result<(), Error>
         return Ok(());
     }
     report(here, &store.declared.name, archive.rotate_keys().await);
+    report(here, &store.declared.name, store.merge_shared(here).await);
+    let mut rolled = RolledShares::default();
     for name in names {
         for table in archive.tables(cluster, &name).await? {
             // IMPORTANT: by a catalog that has all that was decided, and by a clock that others agree with.
             let Some(catalog) = current(here).await else { return Ok(()) };
             let now = agreed(here);
-            let needs = needs(&catalog, &store.declared.name, &table, now);
+            let needs = needs(&catalog, &store.declared.name, table.id, now);
             report(here, &name, archive.retain(&table, &needs, now).await.map(drop));
-            report(here, &name, archive.roll_up(&table, now).await);
+            report(here, &name, archive.roll_up(&table, now, &mut rolled).await);
         }
     }
     let Some(catalog) = current(here).await else { return Ok(()) };
+    let (name, now) = (&store.declared.name, agreed(here));
+    let is_needed = |table| needs(&catalog, name, table, now) != Needs::default();
+    report(here, name, archive.sweep_shared(&rolled, is_needed, now).await);
     let is_gone = |id: &&stator_model::BackupId| {
-        catalog.backup(**id).is_none() && id.created.0 + GRACE_MILLIS <= agreed(here).0
+        catalog.backup(**id).is_none() && id.created.0 + GRACE_MILLIS <= now.0
     };
     for id in records.iter().filter(is_gone) {
         archive.delete_backup(*id).await?;
@@ -136,13 +141,12 @@ async fn current(here: &impl Environment) -> Option<Arc<Catalog>> {
 }
 
 /// What is needed of the archive that this cluster has of a table in a store.
-pub fn needs(catalog: &Catalog, store: &str, table: &ArchivedTable, now: UnixMillis) -> Needs {
+pub fn needs(catalog: &Catalog, store: &str, table: TableId, now: UnixMillis) -> Needs {
     let (mut needs, is_default) = (Needs::default(), store == DEFAULT_STORE);
-    if is_default && let Some(table) = catalog.table(&table.id).filter(|it| it.archiving.is_some())
-    {
+    if is_default && let Some(table) = catalog.table(&table).filter(|it| it.archiving.is_some()) {
         needs.add_from(table.window_start(now).unwrap_or(now));
     }
-    for backup in catalog.backups().filter(|backup| backup.table.id == table.id) {
+    for backup in catalog.backups().filter(|backup| backup.table.id == table) {
         match backup.state {
             BackupState::Begun | BackupState::Fixed(_) if is_default || backup.store == store => {
                 needs.add_from(backup.id.created);
@@ -158,13 +162,12 @@ pub fn needs(catalog: &Catalog, store: &str, table: &ArchivedTable, now: UnixMil
             needs.add_from(backup.table.window_start(now).unwrap_or(now));
         }
     }
-    for job in catalog.jobs_under_way().filter(|job| is_default && job.table.id == table.id) {
+    for job in catalog.jobs_under_way().filter(|job| is_default && job.table.id == table) {
         job.export().into_iter().for_each(|export| needs.add_from(export.extent.span().0));
     }
     let restores = catalog.tables().filter_map(|it| it.restore());
-    needs
-        .instants
-        .extend(restores.filter(|it| it.store == store && it.source == *table).map(|it| it.until));
+    let restores = restores.filter(|it| it.store == store && it.source.id == table);
+    needs.instants.extend(restores.map(|it| it.until));
     needs
 }
 

@@ -1,4 +1,4 @@
-//! Uploads the changes of a table: one pack for all its partitions that are led here.
+//! Uploads the changes of a table: one pack for all its partitions that are led here. A small one is [shared](super::sharing).
 //!
 //! ```text
 //! begin and close, where that is due ─► read the change logs ─► store the pack ─► note how far each partition is
@@ -20,7 +20,7 @@ use stator_replica::archive::{Progress, Sections, Source};
 use stator_replica::{Event, ReplicaHandle, Upkeep};
 
 use super::state::Upload;
-use super::{Backoff, Store, agreed, store};
+use super::{Backoff, Store, agreed, sharing, store};
 use crate::follower::until_applied;
 use crate::{Environment, Noted, held, within};
 
@@ -28,6 +28,8 @@ use crate::{Environment, Noted, held, within};
 const ATTEMPTS: usize = 5;
 /// How soon it is tried again if a partition is not ready: it may not know yet that it is archived.
 const SOON: Duration = Duration::from_millis(50);
+/// Until tables share packs, each closing of an idle table costs a request. It is so many times rarer then.
+const RARER_UNSHARED: u32 = 5;
 
 /// An archived table, and its partitions that are led here.
 pub(super) struct Led {
@@ -86,7 +88,6 @@ pub(super) async fn note(
 pub(super) async fn run(here: &impl Environment, upload: &Upload) {
     let (mut backoff, mut described) = (Backoff::default(), None);
     while let Some(mut led) = Led::of(here, upload.table) {
-        let began = here.now();
         // The partition whose changes have waited longest comes first, if the pack has no room for all.
         let until = |it: &Source<'_>| Ok(it.progress.map(|progress| progress.until));
         led.partitions.sort_by_cached_key(|handle| look(here, (&led.table, handle), until));
@@ -98,10 +99,9 @@ pub(super) async fn run(here: &impl Environment, upload: &Upload) {
         };
         upload.packed.notify_one();
         match outcome {
-            Ok(pause) => {
+            Ok(due) => {
                 (upload.state().packs_fail, backoff) = (None, Backoff::default());
-                within(here, (began + pause).saturating_sub(here.now()), upload.hurry.notified())
-                    .await;
+                within(here, due.saturating_sub(here.now()), upload.hurry.notified()).await;
             }
             Err(why) => {
                 failed(here, &led.table, &mut upload.state().packs_fail, why);
@@ -123,7 +123,7 @@ pub(super) fn failed(
     *failure = Some((failure.as_ref().map_or_else(|| agreed(here), |(since, _)| *since), why));
 }
 
-/// Uploads one pack, if there is anything new. Returns how long after its beginning the next is due.
+/// Uploads one pack, if there is anything new. Returns when the next is due.
 async fn round(
     here: &impl Environment,
     upload: &Upload,
@@ -132,10 +132,10 @@ async fn round(
     described: &mut Option<Described>,
 ) -> Result<Duration, Error> {
     let (table, wanted) = (&*led.table, upload.state().wanted);
-    let gap = upload.state().gap;
+    let (began, gap) = (here.now(), upload.state().gap);
     let mut ready = Vec::new();
     for handle in &led.partitions {
-        ready.push(prepare(here, (table, handle), store.place(), wanted, gap));
+        ready.push(prepare(here, (table, handle), store, wanted, gap));
     }
     let ready = here.all(ready).await;
     let mut filling = Filling { pack: store.archive.pack(), oldest: None };
@@ -155,16 +155,17 @@ async fn round(
         notes.extend(look(here, (table, handle), read).flatten().map(|note| (handle, note)));
         here.step().await;
     }
-    let pause = match () {
-        () if filling.pack.is_full() => Duration::ZERO,
-        () if ready.contains(&false) => SOON,
-        () => store.declared.limits.pack_every,
+    let is_full = filling.pack.is_full();
+    let due = match () {
+        () if is_full => began,
+        () if ready.contains(&false) => began + SOON,
+        () => sharing::next_round(began, store.declared.limits.pack_every),
     };
     upload.state().oldest = filling.oldest;
     if notes.is_empty()
         && described.as_ref().is_some_and(|it| it.is_current(here, upload, led, store))
     {
-        return Ok(pause);
+        return Ok(due);
     }
     store.claim(here).await?;
     let archived = ArchivedTable::of(store.archive.cluster(), table);
@@ -177,9 +178,12 @@ async fn round(
             .await?;
         *described = Some(now);
     }
-    let unstored = match planted!(NotedBeforeUpload) {
-        true => Some(filling.pack),
-        false => store.archive.put_pack(&archived, filling.pack).await.map(|()| None)?,
+    // A backup, a restore or a base that waits for it does not wait for other tables, too.
+    let is_wanted = notes.iter().any(|(_, (before, ..))| before.until < wanted);
+    let unstored = match () {
+        () if planted!(NotedBeforeUpload) => Some(filling.pack),
+        () if is_wanted => store.archive.put_pack(&archived, filling.pack).await.map(|()| None)?,
+        () => sharing::put(here, store, &archived, filling.pack).await.map(|()| None)?,
     };
     let mut noted = Vec::new();
     for (handle, (before, after, upkeep)) in notes {
@@ -189,15 +193,15 @@ async fn round(
     if let Some(pack) = unstored {
         store.archive.put_pack(&archived, pack).await?;
     }
-    upload.state().oldest = filling.oldest.filter(|_| pause.is_zero());
-    Ok(pause)
+    upload.state().oldest = filling.oldest.filter(|_| is_full);
+    Ok(due)
 }
 
 /// Has a partition begin, note a gap that a check has found, and be closed as far as that is due. Returns whether its changes can be read.
 async fn prepare(
     here: &impl Environment,
     partition: (&TableDescription, &ReplicaHandle),
-    place: u64,
+    store: &Store,
     wanted: Timestamp,
     gap: Option<Span>,
 ) -> bool {
@@ -205,7 +209,7 @@ async fn prepare(
     let beginning = |source: &Source<'_>| {
         let note = |first| Ok((source.progress, first, source.note(&first)?));
         let after_gap = || gap.and_then(|gap| source.progress?.without(gap.from, gap.to));
-        source.beginning(place, now).or_else(after_gap).map(note).transpose()
+        source.beginning(store.place(), now).or_else(after_gap).map(note).transpose()
     };
     let Some(beginning) = look(here, partition, beginning) else { return false };
     if let Some((before, first, upkeep)) = beginning
@@ -213,9 +217,12 @@ async fn prepare(
     {
         return false;
     }
+    let times = if here.view(sharing::is_enabled) { 1 } else { RARER_UNSHARED };
+    let closed_every = here.settings().archive.idle_closed_every.saturating_mul(times);
     let closing = |source: &Source<'_>| {
         let quiet = Duration::from_millis(now.0.saturating_sub(source.highest().millis().0));
-        let is_idle = quiet >= here.settings().archive.idle_closed_every;
+        // The next round would be too late.
+        let is_idle = quiet + store.declared.limits.pack_every >= closed_every;
         let at = if is_idle { wanted.max(Timestamp::before(now)) } else { wanted };
         Ok((source.highest() < at).then(|| (at, source.close(at))))
     };

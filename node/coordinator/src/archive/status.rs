@@ -267,7 +267,7 @@ fn partition(
 /// Whether the latest changes are uploaded first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Freshness {
-    /// No. The latest moment of a table without writes may be five minutes ago. For those that ask again and again.
+    /// No. The latest moment of a table without writes may be a minute ago. For those that ask again and again.
     AsItIs,
     /// Yes, if that takes two seconds at most. It costs a pack, and wakes all partitions.
     Now,

@@ -9,6 +9,7 @@ use stator_archive::{Archive, BucketError, Error, Forming, Ownership};
 use stator_model::{ClusterId, DEFAULT_STORE, HashSecret, ObjectStore};
 use tokio::sync::Mutex;
 
+use super::sharing::Batches;
 use super::state::lock;
 use crate::{Environment, Noted};
 
@@ -23,6 +24,7 @@ pub struct Store {
     pub archive: Archive,
     /// Locked during a claim, so that the uploads of all tables make one.
     claims: Mutex<Claims>,
+    pub(super) batches: Batches,
 }
 
 /// The last claims of this node in a store.
@@ -124,7 +126,7 @@ impl Store {
         let keys = (declared.keys.0.clone(), here.secret());
         let archive =
             Archive::new(bucket, cluster, keys, (here.settings().archive.sizes, here.scratch()));
-        Ok(Self { declared, archive, claims: Mutex::default() })
+        Ok(Self { declared, archive, claims: Mutex::default(), batches: Batches::default() })
     }
 
     /// Whether this forming of the cluster may write in its folder here. Writes nothing.

@@ -118,7 +118,7 @@ impl<E: Environment> Reader<'_, E> {
             has_recovery: about.settings.recovery.is_some(),
             restorable: verdict.spans.iter().map(instants).collect(),
             latest: verdict.end.map(|end| end.millis().0),
-            last_change: self.store.archive.last_change(table).await?.map(|it| it.millis().0),
+            last_change: verdict.last_change.map(|it| it.millis().0),
             problem: verdict.unreadable.first().map(Error::to_string),
             ..named
         })

@@ -75,9 +75,11 @@ impl Plan {
             hung: if random.chance(1, 3) { random.below(30) } else { 0 },
             outages: random.chance(1, 2).then(|| random.within(300, 1_200) * pace),
         };
+        let (frame, object) = (100 + random.place(1_500), 200 + random.place(4_000));
         let sizes = Sizes {
-            frame: 100 + random.place(1_500),
-            object: 200 + random.place(4_000),
+            frame,
+            object,
+            share: object / 2,
             rolled: 500 + random.place(8_000),
             sorted: 500 + random.place(8_000),
         };

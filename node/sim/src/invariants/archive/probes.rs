@@ -1,7 +1,7 @@
 //! Reads the archive as it is at a moment of the run: at random, and wherever something was promised.
 
 use bytes::Bytes;
-use stator_archive::{Archive, Error, Span};
+use stator_archive::{Archive, Error, RolledShares, Span};
 use stator_catalog::Catalog;
 use stator_coordinator::archive::{Source, Wanted, Window, needs};
 use stator_model::{
@@ -209,19 +209,25 @@ impl Watch {
         UnixMillis(written.map(|version| version.at.millis()).fold(now, UnixMillis::max).0 + millis)
     }
 
-    /// Rolls the logs up, with a clock that is so far ahead.
+    /// Merges, rolls up and sweeps the logs, with a clock that is so far ahead. Some tables are left out, as if the store had failed.
     ///
     /// # Errors
     /// If that fails, or changes which instants can be restored.
     pub fn roll_up(&mut self, now: UnixMillis, ahead: u64) -> Verdict {
         let (archive, now) = (self.open(DEFAULT_STORE), self.later(now, ahead));
-        for table in self.tables.values().map(|it| ArchivedTable::of(self.cluster, it)) {
-            let before = at_once(archive.spans(&table)).map_err(broken)?;
-            at_once(archive.roll_up(&table, now)).map_err(broken)?;
-            let after = at_once(archive.spans(&table)).map_err(broken)?;
-            ensure(before == after, NAME, || format!("a roll-up made {after:?} of {before:?}"))?;
+        let tables: Vec<_> =
+            self.tables.values().map(|it| ArchivedTable::of(self.cluster, it)).collect();
+        let spans = || -> Result<Vec<_>, _> {
+            tables.iter().map(|table| at_once(archive.spans(table)).map_err(broken)).collect()
+        };
+        let (before, mut rolled) = (spans()?, RolledShares::default());
+        at_once(archive.merge_shared(now)).map_err(broken)?;
+        for table in tables.iter().filter(|_| self.random.chance(7, 8)) {
+            at_once(archive.roll_up(table, now, &mut rolled)).map_err(broken)?;
         }
-        Ok(())
+        at_once(archive.sweep_shared(&rolled, |_| true, now)).map_err(broken)?;
+        let after = spans()?;
+        ensure(before == after, NAME, || format!("a roll-up made {after:?} of {before:?}"))
     }
 
     /// Deletes what this catalog does not need, with a clock that is so far ahead.
@@ -233,7 +239,7 @@ impl Watch {
         for store in [DEFAULT_STORE, SECOND_STORE] {
             let archive = self.open(store);
             for table in self.tables.values().map(|it| ArchivedTable::of(self.cluster, it)) {
-                let needs = needs(catalog, store, &table, now);
+                let needs = needs(catalog, store, table.id, now);
                 match at_once(archive.retain(&table, &needs, now)) {
                     Ok(deleted) => self.figures.deleted += deleted as u64,
                     // The backup of a deleted table may end where nothing can be restored.
