@@ -48,7 +48,7 @@ pub(crate) async fn write(
 }
 
 /// Deletes the items with these partition keys, and notes that.
-async fn delete(client: &Client, table: &str, keys: Range<u64>, rounds: &mut Rounds) {
+pub(crate) async fn delete(client: &Client, table: &str, keys: Range<u64>, rounds: &mut Rounds) {
     for key in keys {
         let delete = client.delete_item().table_name(table).key(PK.name, number(key));
         delete.key(SK.name, number(0)).send().await.expect("the item can be deleted");
@@ -70,7 +70,7 @@ pub(crate) async fn read(client: &Client, table: &str, index: Option<&str>) -> R
 
 /// A second that begins after all that was done so far, and before all that is done next.
 #[expect(clippy::disallowed_methods, reason = "a client names a second by its own clock")]
-async fn next_second() -> DateTime {
+pub(crate) async fn next_second() -> DateTime {
     let now = || DateTime::from(SystemTime::now());
     let second = DateTime::from_secs(now().secs() + 1);
     eventually("the next second", LIMIT, async || (now() > second).then_some(second)).await

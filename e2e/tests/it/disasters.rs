@@ -9,6 +9,7 @@
 mod damage;
 mod loads;
 mod lost_cluster;
+mod many_tables;
 mod random_steps;
 mod typing_errors;
 
@@ -19,6 +20,10 @@ use serde_json::Value;
 use stator_e2e::cluster::Cluster;
 use stator_e2e::wait::until_ok;
 
+use crate::backups::{Rounds, delete, next_second, write};
+
+/// The key of an item that comes and goes.
+const MARKER: u64 = 1_000;
 const LIMIT: Duration = Duration::from_secs(60);
 const CONFIGURATION: &str = "shutdownDelaySeconds: 0\nintervals: {archive: 1s}\n";
 
@@ -54,6 +59,24 @@ async fn back_up(cluster: &Cluster, table: &str) -> String {
     let id = begun["id"].as_str().unwrap();
     until_status(cluster, id, "AVAILABLE").await;
     id.to_owned()
+}
+
+/// Waits until the archive has all earlier writes of the tables with recovery. Unlike a backup, that hurries no upload.
+async fn until_uploaded(cluster: &Cluster) {
+    let (client, second) = (cluster.retrying_client(), next_second().await);
+    let end = |table: &Value| table["recovery"]["window"]["to"].as_i64();
+    let tables = async || cluster.admin(0, "tables").await["tables"].as_array().unwrap().clone();
+    until_ok(LIMIT, async || {
+        let mut behind = tables().await;
+        behind.retain(|it| it["recovery"].is_object() && end(it) < second.to_millis().ok());
+        for name in behind.iter().map(|table| table["name"].as_str().unwrap()) {
+            // A window ends with the last write.
+            write(&client, name, MARKER..MARKER + 1, 0, &mut Rounds::new()).await;
+            delete(&client, name, MARKER..MARKER + 1, &mut Rounds::new()).await;
+        }
+        behind.first().map_or(Ok(()), |table| Err(table.to_string()))
+    })
+    .await;
 }
 
 async fn until_status(cluster: &Cluster, backup: &str, status: &str) {

@@ -15,8 +15,8 @@ use stator_e2e::wait::eventually;
 use stator_e2e::writers::{PK, SK};
 use tempfile::TempDir;
 
-use super::{CONFIGURATION, LIMIT, back_up, id, put_store, run};
-use crate::backups::{Rounds, files, read, write};
+use super::{CONFIGURATION, LIMIT, back_up, id, put_store, run, until_uploaded};
+use crate::backups::{Rounds, enable_recovery, files, read, write};
 use crate::released::admin::ask;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,6 +104,9 @@ impl World {
     async fn begin(&mut self) {
         self.cluster.admin(0, &self.put_store("objects")).await;
         make_table(&self.cluster.retrying_client(), "orders", PK, Some(SK)).await;
+        if self.random.below(3) > 0 {
+            enable_recovery(&self.cluster.retrying_client(), "orders").await;
+        }
         self.items.clear();
         self.back_up().await;
     }
@@ -112,6 +115,8 @@ impl World {
         let (from, round) = (self.random.below(10), self.number());
         let client = self.cluster.retrying_client();
         write(&client, "orders", from..from + 5, round, &mut self.items).await;
+        // So that the backup needs shared packs.
+        until_uploaded(&self.cluster).await;
         let backup = (self.id.clone(), back_up(&self.cluster, "orders").await);
         self.backups.insert(backup.clone(), self.items.clone());
         self.restorable.insert(backup);
@@ -127,9 +132,9 @@ impl World {
                 let is_restorable = self.restorable.iter().any(|(cluster, _)| *cluster == self.id);
                 assert!(said.code == Some(0) || !is_restorable, "{said:?}");
                 if said.code == Some(0) {
-                    let backup = said.lines[0]["tables"][0]["state"]["backup"].as_str().unwrap();
                     let restored = read(&rehearsal.retrying_client(), "orders", None).await;
-                    assert_eq!(restored, self.backups[&(self.id.clone(), backup.to_owned())]);
+                    let expected = self.expected(&said.lines[0]["tables"][0]["state"]);
+                    assert!(expected.is_none_or(|it| *it == restored), "{restored:?} {said:?}");
                 }
             }
             Step::LoseAllDisks => {
@@ -167,6 +172,16 @@ impl World {
                 self.until_kept_in_order().await;
             }
         }
+    }
+
+    /// The items of the state that the restore of the cluster has picked; `None` if the last writes are lost.
+    fn expected(&self, state: &Value) -> Option<&Rounds> {
+        if let Some(backup) = state["backup"].as_str() {
+            return Some(&self.backups[&(self.id.clone(), backup.to_owned())]);
+        }
+        // No write follows the last backup.
+        let last = self.backups.last_key_value();
+        last.filter(|(name, _)| self.restorable.contains(name)).map(|(_, items)| items)
     }
 
     /// A cluster with the id of a lost or a running one tries to back a table up, while all objects are old enough to be deleted.
@@ -207,7 +222,7 @@ impl World {
         // The running cluster checks too, with all that it has in memory.
         let own = run(&self.cluster, "archive check").await;
         let promises = own.lines.iter().flat_map(|it| it["promises"].as_array().unwrap());
-        let kept = promises.filter(|it| it["problem"].is_null());
+        let kept = promises.filter(|it| it["problem"].is_null() && it["backup"].is_string());
         let named = |cluster: &str, backup: &Value| {
             (cluster.to_owned(), backup.as_str().unwrap().to_owned())
         };
