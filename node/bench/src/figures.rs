@@ -1,6 +1,7 @@
 //! The figures, one file each, in the order in which they are measured.
 
 pub mod archive;
+pub mod archive_bill;
 pub mod backfill;
 pub mod cores;
 pub mod hot_item;
@@ -46,6 +47,7 @@ pub const FIGURES: &[Figure] = &[
     archive::CPU,
     archive::LAG,
     archive::RESTORE,
+    archive_bill::FIGURE,
     regions::LAG,
     transactions::WRITE,
     transactions::GET,

@@ -91,7 +91,7 @@ pub fn run(bench: &Bench) -> Result<()> {
     let node = bench.node_on_both(&bench.fresh("train"))?;
     ask(node.address(), ITEMS, ROUNDS)?;
     let mut session = Session::open(node.address())?;
-    enable_recovery(&mut session)?;
+    enable_recovery(&mut session, TABLE)?;
     Fleet::open(node.address(), CONNECTIONS, ITEMS)?.closed(Until::Requests(ROUNDS), &NewItems)?;
     stock::settle(node.pid())?;
     node.stop()?;

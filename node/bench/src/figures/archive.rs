@@ -27,7 +27,7 @@ pub const CPU: Figure = Figure {
           includes the bases that its writes cause.",
     run: |bench| {
         let make = |session: &mut Session, table: &str| {
-            session.create_table(table).and_then(|()| enable_recovery(session))
+            session.create_table(table).and_then(|()| enable_recovery(session, table))
         };
         compare(bench, make, until_archived, Goal::at_most(1.4, 1.8))
     },
@@ -65,7 +65,7 @@ fn lag(bench: &Bench) -> Result<Vec<Row>> {
     admin.ask("PUT /v1/object-stores/default", &json!({"spec": spec}).to_string())?;
     let mut session = Session::open(node.address())?;
     session.create_table(TABLE)?;
-    enable_recovery(&mut session)?;
+    enable_recovery(&mut session, TABLE)?;
     until_archived(&node, &mut session)?;
     let length = Duration::from_secs(bench.scale.choose(3, 15, 60));
     let mut fleet = Fleet::open(node.address(), CONNECTIONS, 0)?;
@@ -108,7 +108,7 @@ fn restore(bench: &Bench) -> Result<Vec<Row>> {
         let (mut fleet, begin) = (Fleet::open(node.address(), FILLERS, 0)?, clock::now());
         fill(&mut fleet, items)?;
         let filled = clock::now() - begin;
-        enable_recovery(&mut session)?;
+        enable_recovery(&mut session, TABLE)?;
         until_archived(&node, &mut session)?;
 
         let (before, begin) = (node.usage()?, clock::now());
@@ -135,9 +135,9 @@ fn restore(bench: &Bench) -> Result<Vec<Row>> {
     ])
 }
 
-pub(crate) fn enable_recovery(session: &mut Session) -> Result<()> {
+pub(crate) fn enable_recovery(session: &mut Session, table: &str) -> Result<()> {
     let request = format!(
-        r#""TableName":"{TABLE}","PointInTimeRecoverySpecification":{{"PointInTimeRecoveryEnabled":true}}"#
+        r#""TableName":"{table}","PointInTimeRecoverySpecification":{{"PointInTimeRecoveryEnabled":true}}"#
     );
     ask(session, "UpdateContinuousBackups", &request).map(drop)
 }

@@ -108,7 +108,7 @@ fn start(bench: &Bench) -> Result<(Server, Fleet)> {
     let mut session = Session::open(node.address())?;
     session.create_table(TABLE)?;
     stock::fill(&mut Fleet::open(node.address(), 8, 0)?, KEYS)?;
-    enable_recovery(&mut session)?;
+    enable_recovery(&mut session, TABLE)?;
     stock::settle(node.pid())?;
     let fleet = Fleet::open(node.address(), CONNECTIONS, KEYS)?;
     Ok((node, fleet))
