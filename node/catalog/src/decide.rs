@@ -451,6 +451,7 @@ fn entries_of(table: &TableDescription, index: &GlobalIndex) -> TableDescription
         time_to_live: None,
         archiving: None,
         loading: None,
+        restored: None,
         replication: None,
         owner: TableOwner::Api,
         settings: TableSettings::default(),

@@ -41,7 +41,7 @@ impl FeatureLevel {
 
     /// Access keys may have policies and expire, there are roles, and tables may have resource policies.
     pub const POLICIES: Self = Self(11);
-    /// Backups may be noted as damaged or released, and the archive has an inventory of its cluster.
+    /// Backups may be noted as damaged or released, a table keeps the record of its restore, and the archive has an inventory of its cluster.
     pub const VERIFIED_BACKUPS: Self = Self(12);
     /// Tables share the packs of the archive.
     pub const SHARED_PACKS: Self = Self(13);

@@ -121,7 +121,7 @@ pub enum Loading {
     Replica,
 }
 
-/// A restore that is under way.
+/// The restore of a table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restore {
     /// The name of the object store.

@@ -146,6 +146,7 @@ impl TableDefinition {
                 .recovery
                 .map(|_| Archiving { since: version, recovery_enabled: Some(now) }),
             loading: None,
+            restored: None,
             replication: None,
             billing: self.billing,
             owner: TableOwner::Api,

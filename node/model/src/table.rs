@@ -277,6 +277,8 @@ pub struct TableDescription {
     pub archiving: Option<Archiving>,
     /// From where it gets its first items, until it has them.
     pub loading: Option<Loading>,
+    /// The restore that has filled it. Clusters keep that from feature level 12 on.
+    pub restored: Option<Arc<crate::Restore>>,
     /// Its members in other regions, if it has ever had or asked for one.
     pub replication: Option<Arc<Replication>>,
     /// How it is paid for.

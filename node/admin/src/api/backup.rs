@@ -8,7 +8,7 @@ use crate::validate::{Violations, check_name};
 /// The feature level that object stores, backups and restores need. Nodes of lower ones do not know the requests.
 pub const ARCHIVE_LEVEL: u32 = 8;
 
-/// The feature level from which a backup can outlive its object.
+/// The feature level from which a backup can outlive its object. Verified backups and the records of restores come with it.
 pub const RELEASE_LEVEL: u32 = 12;
 
 /// Backups, the oldest first.
@@ -208,7 +208,7 @@ pub struct Period {
     pub to: u64,
 }
 
-/// The restore that fills a table.
+/// The restore that fills a table, or has filled it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Restoring {
@@ -216,6 +216,9 @@ pub struct Restoring {
     pub table: String,
     /// The cluster that had it.
     pub cluster: String,
+    /// The id of the backup that is read, if one is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup: Option<String>,
     /// The moment whose state is restored.
     pub moment: u64,
     /// Whether each partition also gets what the archive has of it after that moment. Transactions may be incomplete there.

@@ -50,6 +50,9 @@ pub struct Table {
     /// The restore that fills it, until it has all items.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Restoring>,
+    /// The same after that, if it ended at feature level 12 or above.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restored: Option<Restoring>,
     /// How an object would declare it, if clients made it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spec: Option<TableSpec>,

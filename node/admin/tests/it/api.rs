@@ -126,6 +126,7 @@ fn tables_are_this_json() {
         size_bytes: None,
         recovery: None,
         restore: None,
+        restored: None,
         spec: None,
     };
     let tables = vec![

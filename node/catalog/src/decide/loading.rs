@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use stator_model::{
-    BackupState, Loading, PartitionId, TableDescription, TableId, TableStatus, UnixMillis,
+    BackupState, Loading, PartitionId, Restore, TableDescription, TableId, TableStatus, UnixMillis,
 };
 
 use super::archive::set;
@@ -41,6 +41,9 @@ impl Catalog {
         };
         restore.left.retain(|left| *left != partition);
         if restore.left.is_empty() {
+            let is_kept = self.check_level(true, FeatureLevel::VERIFIED_BACKUPS).is_ok();
+            table.restored =
+                is_kept.then(|| Arc::new(Restore { problem: None, ..Restore::clone(restore) }));
             return Ok(loaded(table));
         }
         Ok(set(vec![Change::PutTable(Arc::new(table))]))

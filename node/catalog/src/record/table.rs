@@ -74,6 +74,9 @@ struct Table {
     loading: Option<archive::Loading>,
     #[prost(message, optional, tag = "19")]
     replication: Option<replication::Replication>,
+    /// From [`FeatureLevel::VERIFIED_BACKUPS`] on.
+    #[prost(message, optional, tag = "20")]
+    restored: Option<archive::Restore>,
 }
 
 /// The record of a table in a cluster at this level.
@@ -119,6 +122,7 @@ fn message(table: &TableDescription) -> Table {
         }),
         archiving: table.archiving.map(Into::into),
         loading: table.loading.as_ref().map(Into::into),
+        restored: table.restored.as_deref().map(Into::into),
         replication: table.replication.as_deref().map(Into::into),
         owner: match &table.owner {
             TableOwner::Api => None,
@@ -157,6 +161,7 @@ fn table(id: TableId, message: Table) -> Result<TableDescription, Error> {
     let global = message.global_indexes.into_iter().map(indexes::GlobalIndex::index);
     let index_of = message.index_of.map(|id| array(KIND, "indexed table", &id)).transpose()?;
     let replication = message.replication.map(|it| it.replication().ok_or(invalid("replicas")));
+    let restored = message.restored.map(|it| it.restore().ok_or(invalid("restore")));
     Ok(TableDescription {
         id,
         name: message.name,
@@ -171,6 +176,7 @@ fn table(id: TableId, message: Table) -> Result<TableDescription, Error> {
         time_to_live: message.time_to_live.map(time_to_live).transpose()?,
         archiving: message.archiving.map(Into::into),
         loading: message.loading.map(|it| it.loading().ok_or(invalid("restore"))).transpose()?,
+        restored: restored.transpose()?.map(Arc::new),
         replication: replication.transpose()?.map(Arc::new),
         billing: parts::billing(message.provisioned),
         owner: match message.owner {

@@ -6,7 +6,8 @@ use stator_admin::api::{
 use stator_archive::Error;
 use stator_catalog::decode_backup;
 use stator_model::{
-    Backup, BackupId, BackupKind, BackupState, ClusterId, PartitionId, TableDescription, Until,
+    Backup, BackupId, BackupKind, BackupState, ClusterId, PartitionId, Restore, TableDescription,
+    Until,
 };
 
 use super::stores::{failing, in_time, open};
@@ -171,9 +172,10 @@ pub async fn recovery(here: &impl Environment, table: &TableDescription) -> Opti
     })
 }
 
-/// The restore that fills a table, if one does.
-pub fn restoring(table: &TableDescription) -> Option<Restoring> {
-    table.restore().map(|restore| Restoring {
+/// A restore as operators see it.
+pub fn restoring(restore: &Restore) -> Restoring {
+    Restoring {
+        backup: restore.backup.map(|id| id.to_string()),
         table: restore.source.name.clone(),
         cluster: restore.source.cluster.to_string(),
         moment: restore.moment.0,
@@ -181,5 +183,5 @@ pub fn restoring(table: &TableDescription) -> Option<Restoring> {
         expected_items: restore.items,
         partitions_left: restore.left.len(),
         problem: restore.problem.clone(),
-    })
+    }
 }

@@ -38,6 +38,12 @@ pub(super) async fn command(
             );
             Err(Failure::new(Reason::Conflict, message))
         }
+        (RestoreStep::Begin, Some(table)) if has_other_state(&table, &order.state) => {
+            let message = format!(
+                "the table {name:?} was restored to another instant: delete it, or leave it out"
+            );
+            Err(Failure::new(Reason::Conflict, message))
+        }
         (RestoreStep::Begin, Some(_)) => Ok(None),
         (RestoreStep::Begin, None) => {
             let source = in_time(here, source(here, &store, &archived, &order.state)).await?;
@@ -62,6 +68,15 @@ pub(super) async fn command(
             Err(Failure::new(Reason::NotFound, format!("there is no table {name:?}")))
         }
     }
+}
+
+/// Whether a table is known to be restored to another state. Its transactions would not fit those of the other tables.
+fn has_other_state(table: &TableDescription, state: &ArchivedState) -> bool {
+    table.restore().or(table.restored.as_deref()).is_some_and(|restore| match state {
+        ArchivedState::Instant(at) => restore.until != Until::At(Timestamp::from_bits(*at)),
+        ArchivedState::Latest => restore.until != Until::End,
+        ArchivedState::Backup(id) => backups::id(id).is_ok_and(|id| id.created != restore.moment),
+    })
 }
 
 /// The table in the lost cluster.

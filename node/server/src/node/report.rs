@@ -151,7 +151,8 @@ impl Node {
             item_count: is_all.then_some(held.items),
             size_bytes: is_all.then_some(held.bytes),
             recovery,
-            restore: backups::restoring(table),
+            restore: table.restore().map(backups::restoring),
+            restored: table.restored.as_deref().map(backups::restoring),
             spec: (table.owner == TableOwner::Api).then(|| TableSpec::describing(table)),
         }
     }

@@ -175,6 +175,36 @@ fn a_restored_table_is_active_once_it_has_all_items_and_refuses_late_ones() {
 }
 
 #[test]
+fn a_table_keeps_the_record_of_its_restore_once_all_nodes_can_read_it() {
+    let mut rig = Rig::new();
+    let id = rig.back_up(BackupKind::User);
+    rig.advance(id, DONE);
+    let restore = |rig: &mut Rig, number| {
+        let name = format!("table {number}");
+        rig.restore(number, id).unwrap();
+        for partition in rig.partitions(&name) {
+            rig.archive(ArchiveCommand::Restored(partition)).unwrap();
+        }
+        Arc::clone(rig.0.table_by_name(&name).unwrap())
+    };
+    assert_eq!(restore(&mut rig, 2).restored, None);
+    let (from, to) = (FeatureLevel::ARCHIVE, FeatureLevel::VERIFIED_BACKUPS);
+    rig.run(Command::Node(crate::NodeCommand::RaiseLevel { from, to })).unwrap();
+    let record = Change::PutTable(restore(&mut rig, 3)).encode(to).1.unwrap();
+    let golden = [
+        &b"\xa2\x01\x58\n\x07default\x12\x10"[..],
+        &[7; 16],
+        b"\x1a\x07table 1\"\x10",
+        &[1; 16],
+        b"0\x80\xd0\x95\xff\xbc1:\x17",
+        id.to_string().as_bytes(),
+        b"@\x02",
+    ]
+    .concat();
+    assert!(record.ends_with(&golden), "{record:?}");
+}
+
+#[test]
 fn a_store_that_is_needed_stays_where_it_is() {
     let mut rig = Rig::new();
     let put = |uri: &str| {

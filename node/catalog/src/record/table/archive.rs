@@ -36,7 +36,7 @@ pub(super) struct Loading {
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
-struct Restore {
+pub(super) struct Restore {
     #[prost(string, tag = "1")]
     store: String,
     #[prost(bytes = "vec", tag = "2")]
@@ -66,7 +66,13 @@ impl From<&model::Loading> for Loading {
         let model::Loading::Restore(it) = loading else {
             return Self { restore: None, is_replica };
         };
-        let restore = Restore {
+        Self { restore: Some(Restore::from(&**it)), is_replica }
+    }
+}
+
+impl From<&model::Restore> for Restore {
+    fn from(it: &model::Restore) -> Self {
+        Self {
             store: it.store.clone(),
             cluster: it.source.cluster.0.to_vec(),
             name: it.source.name.clone(),
@@ -80,8 +86,7 @@ impl From<&model::Loading> for Loading {
             items: it.items,
             left: it.left.iter().map(|id| id.get()).collect(),
             problem: it.problem.clone(),
-        };
-        Self { restore: Some(restore), is_replica }
+        }
     }
 }
 
@@ -92,17 +97,24 @@ impl Loading {
             return Some(model::Loading::Replica);
         }
         let Some(it) = self.restore else { return Some(model::Loading::Import) };
-        let cluster = ClusterId(it.cluster.try_into().ok()?);
-        let id = TableId::from_bytes(it.id.try_into().ok()?);
-        Some(model::Loading::Restore(Box::new(model::Restore {
-            store: it.store,
-            source: ArchivedTable { cluster, name: it.name, id },
-            until: it.until.map(Timestamp::from_bits).map_or(Until::End, Until::At),
-            moment: UnixMillis(it.moment),
-            backup: it.backup.map(|id| id.parse::<BackupId>()).transpose().ok()?,
-            items: it.items,
-            left: it.left.into_iter().map(PartitionId::new).collect(),
-            problem: it.problem,
-        })))
+        Some(model::Loading::Restore(Box::new(it.restore()?)))
+    }
+}
+
+impl Restore {
+    /// `None` if an id is none.
+    pub(super) fn restore(self) -> Option<model::Restore> {
+        let cluster = ClusterId(self.cluster.try_into().ok()?);
+        let id = TableId::from_bytes(self.id.try_into().ok()?);
+        Some(model::Restore {
+            store: self.store,
+            source: ArchivedTable { cluster, name: self.name, id },
+            until: self.until.map(Timestamp::from_bits).map_or(Until::End, Until::At),
+            moment: UnixMillis(self.moment),
+            backup: self.backup.map(|id| id.parse::<BackupId>()).transpose().ok()?,
+            items: self.items,
+            left: self.left.into_iter().map(PartitionId::new).collect(),
+            problem: self.problem,
+        })
     }
 }
