@@ -6,8 +6,8 @@ use stator_admin::api::{
 use stator_archive::Error;
 use stator_catalog::decode_backup;
 use stator_model::{
-    Backup, BackupId, BackupKind, BackupState, ClusterId, PartitionId, Restore, TableDescription,
-    Until,
+    ArchivedTable, Backup, BackupId, BackupKind, BackupState, ClusterId, KeyRange, PartitionId,
+    Restore, TableDescription, Until,
 };
 
 use super::stores::{failing, in_time, open};
@@ -93,13 +93,28 @@ async fn of_others(
                     Err(_) => None,
                 };
                 let object_store = store.declared.name.clone();
-                found.extend(
-                    backup.map(|it| api::Backup { object_store, ..describe(&it, cluster) }),
-                );
+                if let Some(mut backup) = backup {
+                    backup.damage = damage(store, cluster, &backup).await?;
+                    found.push(api::Backup { object_store, ..describe(&backup, cluster) });
+                }
             }
         }
     }
     Ok(found)
+}
+
+/// Why the backup of another cluster cannot be restored. No hourly check looks at it.
+async fn damage(
+    store: &Store,
+    cluster: ClusterId,
+    backup: &Backup,
+) -> Result<Option<String>, Error> {
+    let BackupState::Available(until) = backup.state else { return Ok(None) };
+    let table = ArchivedTable::of(cluster, &backup.table);
+    match store.archive.verifier().verify_instant(&table, &KeyRange::ALL, until).await {
+        Err(error @ Error::Store(_)) => Err(error),
+        verified => Ok(verified.err().map(|why| why.to_string())),
+    }
 }
 
 /// The first backups of the catalog here that are wanted.
