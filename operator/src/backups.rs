@@ -26,6 +26,7 @@ mod schedule;
 mod store;
 
 pub(crate) use backup::{FINAL, generated_name};
+pub(crate) use schedule::SCHEDULE;
 
 /// Objects of a kind that are reconciled at the same time.
 const AT_ONCE: u16 = 8;

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use stator_admin::api::POLICIES_LEVEL;
-use stator_admin::api::{ARCHIVE_LEVEL, REGIONS_LEVEL, Table};
+use stator_admin::api::{ARCHIVE_LEVEL, REGIONS_LEVEL, RELEASE_LEVEL, Table};
 use stator_admin_client::{Client, Error, Tls};
 use tokio::time::Instant;
 
@@ -36,6 +36,8 @@ pub(crate) struct Feature {
 
 impl Feature {
     pub(crate) const BACKUPS: Self = Self { name: "backups", level: ARCHIVE_LEVEL };
+    pub(crate) const VERIFIED_BACKUPS: Self =
+        Self { name: "verified backups and restores of clusters", level: RELEASE_LEVEL };
     pub(crate) const POLICIES: Self =
         Self { name: "access keys, clientTls and audit", level: POLICIES_LEVEL };
     pub(crate) const REGIONS: Self = Self { name: "global tables", level: REGIONS_LEVEL };

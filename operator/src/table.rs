@@ -24,6 +24,7 @@ use crate::context::{MANAGER, Shared, is_paused, requeue, requeue_for};
 use crate::error::Error;
 use crate::kinds::{NodePool, Phase, Reason, Table, TableObjectStatus, Verdict};
 
+mod backup_stores;
 mod decide;
 mod default_pool;
 mod deletion;
@@ -236,7 +237,10 @@ impl Reconciler {
                 }
                 Ok(decide::progress(table, there))
             }
-            Decision::Declare(declaration) => {
+            Decision::Declare(mut declaration) => {
+                if there.is_none() && !declaration.spec.has_recovery() {
+                    declaration.backup_stores = self.backup_stores(table, &cluster).await?;
+                }
                 if let Some(refusal) = self.send(table, (&name, *declaration), &cluster).await? {
                     return Ok(refusal);
                 }

@@ -26,7 +26,7 @@ mod plan;
 mod tests;
 
 /// The label of Backups with the name of the schedule that created them.
-pub(super) const SCHEDULE: &str = "stator.dev/schedule";
+pub(crate) const SCHEDULE: &str = "stator.dev/schedule";
 /// How often a schedule looks at its tables and Backups, at least. That sends no request.
 const LOOK_EVERY: Duration = Duration::from_secs(60);
 /// How long a change of a Backup may take to be in the store of another watch.

@@ -1,12 +1,13 @@
 //! `BackupSchedule`: creates `Backup` objects at set times, and deletes old ones.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, LabelSelector, Time};
-use kube::CustomResource;
+use kube::core::{Selector, SelectorExt};
+use kube::{CustomResource, ResourceExt};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::crd::{Column, Rule};
-use super::{BackupSettings, Reference};
+use super::{BackupSettings, Reference, Table};
 
 /// Which tables are backed up when, with the fields of a CronJob.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema, CustomResource)]
@@ -57,6 +58,15 @@ pub struct BackupScheduleSpec {
     /// The Backups. Their `retention` is applied by the schedule, so that the newest one stays.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub template: Option<BackupSettings>,
+}
+
+impl BackupScheduleSpec {
+    /// Whether it backs up this table. A selector that is not valid selects none.
+    pub fn selects(&self, table: &Table) -> bool {
+        let selector = self.table_selector.clone().and_then(|it| Selector::try_from(it).ok());
+        selector.is_some_and(|it| it.matches(table.labels()))
+            || self.table_ref.as_ref().is_some_and(|it| it.name == table.name_any())
+    }
 }
 
 /// What happens if the last backup of a table is still being made.

@@ -64,8 +64,14 @@ pub(super) fn decide<'a>(
             // Nodes of earlier releases refuse the field, even if it asks for nothing.
             spec.continuous_backups.take_if(|it| !it.point_in_time_recovery_enabled);
             let (restore_from, never_empty) = (None, object.spec.restore_from.is_some());
-            let declaration =
-                DeclareTable { object: owner, adopt, spec, restore_from, never_empty };
+            let declaration = DeclareTable {
+                object: owner,
+                adopt,
+                spec,
+                restore_from,
+                never_empty,
+                backup_stores: Vec::new(),
+            };
             Decision::Declare(Box::new(declaration))
         }
     }

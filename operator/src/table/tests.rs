@@ -3,7 +3,7 @@ use stator_admin::api;
 
 use super::decide::{Decision, decide, progress};
 use super::deletion::waits_for;
-use super::{ADOPT, status};
+use super::{ADOPT, backup_stores, status};
 use crate::kinds::{Reason, Table};
 
 /// An object of the generation 2.
@@ -161,4 +161,19 @@ fn a_replica_that_gets_its_items_is_taken_over_only_after_that() {
         matches!(&decision, Decision::Report(it) if it.reason == Reason::TableChanging),
         "{decision:?}"
     );
+}
+
+#[test]
+fn a_new_table_waits_only_for_the_stores_of_its_own_backups() {
+    let schedules = json!([
+        {"metadata": {}, "spec": {"schedule": "@daily", "tableSelector": {}, "template": {"objectStoreRef": {"name": "far"}}}},
+        {"metadata": {}, "spec": {"schedule": "@daily", "tableRef": {"name": "other"}}},
+    ]);
+    let backups = json!([
+        {"metadata": {}, "spec": {"tableRef": {"name": "orders"}, "objectStoreRef": {"name": "near"}}},
+        {"metadata": {}, "spec": {"tableRef": {"name": "other"}}},
+    ]);
+    let schedules: Vec<_> = serde_json::from_value(schedules).unwrap();
+    let backups: Vec<_> = serde_json::from_value(backups).unwrap();
+    assert_eq!(backup_stores::stores(&object(json!({})), &schedules, &backups), ["far", "near"]);
 }

@@ -113,7 +113,8 @@ pub enum Owner {
 /// others, which cannot be changed; with [`UnderWay`](super::Reason::UnderWay) if that is only for now.
 ///
 /// A new table with point-in-time recovery is restored if the store `default` has a table of its name from the cluster that its
-/// `recoverFrom` names, and refused with [`ArchiveFound`](super::Reason::ArchiveFound) if it has one from another cluster.
+/// `recoverFrom` names, and refused with [`ArchiveFound`](super::Reason::ArchiveFound) if it has one from another cluster. The same
+/// holds for a table without recovery and its last backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct DeclareTable {
@@ -130,6 +131,10 @@ pub struct DeclareTable {
     /// Whether it is refused rather than made empty, if it does not exist and has no source.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub never_empty: bool,
+    /// The object stores that its backups go to. A new table is not made until these can be searched for backups of a lost cluster.
+    /// Nodes know the field from feature level 12 on.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub backup_stores: Vec<String>,
 }
 
 impl DeclareTable {

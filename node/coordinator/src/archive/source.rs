@@ -17,6 +17,8 @@ use super::status::{Ask, Status, Window, ask_until};
 use super::{Store, StoreError, agreed, store};
 use crate::{Environment, within};
 
+mod last_backup;
+
 /// How long the leaders of a table may take to upload its latest changes.
 const UPLOAD_TIME: Duration = Duration::from_secs(3);
 /// How long the archive is searched for an instant. If that is not enough the restore begins, and says so if something is missing.

@@ -25,7 +25,8 @@ pub(super) async fn new_table(
 ) -> Result<NewTable, Failure> {
     let source = match declared.spec.has_recovery() || declared.restore_from.is_some() {
         true => in_time(here, source(here, declared, &empty.name)).await?,
-        false => None,
+        false if declared.never_empty => None,
+        false => last_backup(here, declared, &empty.name).await?,
     };
     let Some(source) = source else {
         let message = "the table has no source, and is not to begin empty";
@@ -39,6 +40,20 @@ pub(super) async fn new_table(
         return Err(unrestorable(message));
     }
     Ok(source.new_table(name, definition, owner, here.secret()))
+}
+
+async fn last_backup(
+    here: &impl Environment,
+    declared: &DeclareTable,
+    name: &str,
+) -> Result<Option<Source>, Failure> {
+    let stores = &declared.backup_stores;
+    let search = async { Source::last_backup(here, name, stores).await.map_err(failure) };
+    match in_time(here, search).await {
+        // A table that nothing backs up does not depend on a store.
+        Err(it) if it.reason == Reason::StoreUnavailable && stores.is_empty() => Ok(None),
+        found => found,
+    }
 }
 
 async fn source(

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
-use kube::core::{Selector, SelectorExt};
+use kube::core::Selector;
 
 use super::SCHEDULE;
 use crate::backups::cron::Cron;
@@ -134,12 +134,9 @@ fn history<'a>(schedule: &BackupSchedule, backups: &'a [Arc<Backup>]) -> History
 /// The names of the Table objects that are backed up.
 fn selected(spec: &BackupScheduleSpec, tables: &[Arc<Table>]) -> Result<Vec<String>, String> {
     let selector = spec.table_selector.clone().map(Selector::try_from).transpose();
-    let selector = selector.map_err(|error| format!("spec.tableSelector: {error}"))?;
-    let is_selected = |table: &&Arc<Table>| {
-        table.metadata.deletion_timestamp.is_none()
-            && (selector.as_ref().is_some_and(|it| it.matches(table.labels()))
-                || spec.table_ref.as_ref().is_some_and(|it| it.name == table.name_any()))
-    };
+    selector.map_err(|error| format!("spec.tableSelector: {error}"))?;
+    let is_selected =
+        |table: &&Arc<Table>| table.metadata.deletion_timestamp.is_none() && spec.selects(table);
     let mut names: Vec<_> = tables.iter().filter(is_selected).map(|it| it.name_any()).collect();
     names.sort();
     Ok(names)
