@@ -3,6 +3,7 @@
 //! It knows some nodes of a cluster and tries one after the other until one answers. Each request has a connection of its own, bounded in
 //! bytes and time: requests are few, and no node is favoured.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -13,10 +14,11 @@ use stator_admin::api::{
     AccessKeys, Backup, BackupObject, Backups, CheckArchive, Checked, Clusters, Command, Contents,
     DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, Id, Membership, NewAccessKey,
     NewBackup, Nodes, Partition, Partitions, Refused, Regions, ReleaseTable, Replicas, Reset,
-    RestoreArchived, ScaleUnits, SlowRequests, Status, Store, Stores, Tables,
+    RestoreArchived, ScaleUnits, SlowRequests, Status, Store, Stores, Table, Tables,
 };
 use stator_model::PartitionId;
 
+pub mod cluster_restore;
 mod connection;
 mod error;
 #[cfg(test)]
@@ -111,6 +113,12 @@ impl Client {
             all.tables.extend(page.tables);
         }
         Ok(all)
+    }
+
+    /// The same by their names.
+    pub async fn tables_by_name(&self) -> Result<BTreeMap<String, Table>, Error> {
+        let tables = self.tables().await?.tables;
+        Ok(tables.into_iter().map(|table| (table.name.clone(), table)).collect())
     }
 
     /// Has a table be as it is declared.

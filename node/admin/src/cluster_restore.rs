@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use crate::api::{ArchivedState, ArchivedTable, BackupStatus, Contents, Instants, InventoryTable};
 
+mod notes;
 #[cfg(test)]
 mod tests;
 
