@@ -21,6 +21,7 @@ data:
   resource.customizations.health.stator.dev_ObjectStore: *health
   resource.customizations.health.stator.dev_Backup: *health
   resource.customizations.health.stator.dev_BackupSchedule: *health
+  resource.customizations.health.stator.dev_ClusterRestore: *health
   resource.customizations.health.stator.dev_RemoteCluster: *health
   resource.customizations.health.stator.dev_GlobalTable: *health
   resource.customizations.health.stator.dev_AccessKey: *health

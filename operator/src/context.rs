@@ -56,6 +56,7 @@ pub(crate) struct Context {
     /// The `spec` of the stores that it creates, if it does.
     pub(crate) store_defaults: Option<ObjectStoreSpec>,
     has_backup_kinds: AtomicBool,
+    has_restore_kind: AtomicBool,
     recorder: Recorder,
     /// What admission webhooks change in objects of the operator, by namespace and object.
     rewritten: Mutex<BTreeMap<(String, String), String>>,
@@ -82,6 +83,7 @@ impl Context {
             pool_defaults,
             store_defaults,
             has_backup_kinds: AtomicBool::new(false),
+            has_restore_kind: AtomicBool::new(false),
             rewritten: Mutex::default(),
             failures: Mutex::default(),
         }
@@ -95,6 +97,15 @@ impl Context {
 
     pub(crate) fn note_backup_kinds(&self) {
         self.has_backup_kinds.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether it has the kind ClusterRestore. If not, its `Table` lacks some fields of `restoreSummary`, too.
+    pub(crate) fn has_restore_kind(&self) -> bool {
+        self.has_restore_kind.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn note_restore_kind(&self) {
+        self.has_restore_kind.store(true, Ordering::Relaxed);
     }
 
     /// Writes an object unless it is there already as it is to be. Returns whether it was written.
@@ -327,6 +338,8 @@ pub(crate) fn requeue_for(verdict: &Verdict) -> Action {
         Reason::ArchiveFound,
         Reason::Unrestorable,
         Reason::RestoreFailing,
+        Reason::ExpiryPaused,
+        Reason::WaitingForRestore,
         Reason::StoreFailing,
         Reason::WaitingForSecret,
         Reason::WaitingForTable,

@@ -1,5 +1,5 @@
 //! The kinds of objects that users write: `Table`, `NodePool`, `ObjectStore`, `Backup`, `BackupSchedule`, `RemoteCluster`,
-//! `GlobalTable` and `AccessKey`, of the group stator.dev.
+//! `ClusterRestore`, `GlobalTable` and `AccessKey`, of the group stator.dev.
 //!
 //! Here are their types, their schemas, and the rules that the API server checks. Every field has an effect. Defaults of a `spec` are
 //! applied by the code that reads it, never by the schema: an object stays as it was written, and tools that compare it with Git find no
@@ -8,6 +8,7 @@
 mod access_key;
 mod backup;
 mod backup_schedule;
+mod cluster_restore;
 mod condition;
 mod crd;
 mod global_table;
@@ -29,6 +30,10 @@ pub use backup::{
 };
 pub use backup_schedule::{
     BackupSchedule, BackupScheduleSpec, BackupScheduleStatus, ConcurrencyPolicy,
+};
+pub use cluster_restore::{
+    ClusterRestore, ClusterRestoreSpec, ClusterRestoreStatus, LostTable, RestorePhase,
+    RestoredTable, StoredBackup,
 };
 pub use condition::{Phase, Verdict, condition, is_ready};
 pub use crd::{definitions, files};

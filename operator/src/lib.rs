@@ -21,6 +21,7 @@ mod access_keys;
 pub mod authority;
 mod backups;
 pub mod cli;
+mod cluster_restore;
 mod clusters;
 mod context;
 mod databases;

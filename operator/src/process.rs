@@ -37,7 +37,7 @@ use crate::error::Chain;
 use crate::kinds::{NodePool, NodePoolSpec, Storage, Table};
 use crate::lease::Leadership;
 use crate::metrics::Metrics;
-use crate::{backups, mirrors, node_pool, regions, scaling, table};
+use crate::{backups, cluster_restore, mirrors, node_pool, regions, scaling, table};
 
 /// The exit code after a second signal: 128 and SIGINT, as in shells.
 const EXIT_IMPATIENT: i32 = 130;
@@ -194,10 +194,12 @@ async fn run_controllers(
 ) {
     // Before any status or mirror is written: see `Context::has_backup_kinds`. The controllers of these kinds report a failure.
     let _ = backups::look_for_kinds(context, scope).await;
+    let _ = cluster_restore::look_for_kind(context, scope).await;
     let (pools, providing) = node_pool::run(context, scope, until(stopped.clone()));
+    let (restores, restoring) = cluster_restore::run(context, scope, pools.clone(), stopped);
     let (renew, outdated) = mpsc::channel(OUTDATED_TABLES);
     let (tables, declaring) =
-        table::run(context, scope, pools.clone(), outdated, until(stopped.clone()));
+        table::run(context, scope, (pools.clone(), restores), outdated, until(stopped.clone()));
     context.metrics.count(pools.clone(), |pool| pool.status.as_ref().map(|it| &it.conditions));
     context.metrics.count(tables.clone(), |table| table.status.as_ref().map(|it| &it.conditions));
     let scalers =
@@ -219,7 +221,7 @@ async fn run_controllers(
             }
         }
     };
-    tokio::join!(providing, declaring, scaling, backing_up, linking, granting, showing);
+    tokio::join!(providing, declaring, scaling, backing_up, restoring, linking, granting, showing);
 }
 
 /// Ends when the process is to stop.

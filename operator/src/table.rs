@@ -19,10 +19,11 @@ use tokio::sync::mpsc::Receiver;
 use tokio::time::{Interval, MissedTickBehavior, interval};
 
 use self::decide::{Decision, decide};
+use crate::cluster_restore::{Handover, handover};
 use crate::clusters::{Cluster, Feature};
 use crate::context::{MANAGER, Shared, is_paused, requeue, requeue_for};
 use crate::error::Error;
-use crate::kinds::{NodePool, Phase, Reason, Table, TableObjectStatus, Verdict};
+use crate::kinds::{ClusterRestore, NodePool, Phase, Reason, Table, TableObjectStatus, Verdict};
 
 mod backup_stores;
 mod decide;
@@ -54,6 +55,7 @@ const ARCHIVE_CHECK: Duration = Duration::from_secs(10);
 struct Reconciler {
     context: Shared,
     pools: Store<NodePool>,
+    restores: Store<ClusterRestore>,
 }
 
 /// Reconciles all tables of a namespace, or of all, until the process stops. Returns the store of these tables, too.
@@ -61,7 +63,7 @@ struct Reconciler {
 pub(crate) fn run<S>(
     context: &Shared,
     namespace: Option<&str>,
-    pools: Store<NodePool>,
+    (pools, restores): (Store<NodePool>, Store<ClusterRestore>),
     mut outdated: Receiver<ObjectRef<Table>>,
     stop: S,
 ) -> (Store<Table>, impl Future<Output = ()> + use<S>)
@@ -81,7 +83,7 @@ where
         .default_backoff()
         .applied_objects()
         .predicate_filter(relevant, Default::default());
-    let reconciler = Arc::new(Reconciler { context: Arc::clone(context), pools });
+    let reconciler = Arc::new(Reconciler { context: Arc::clone(context), pools, restores });
     // Whether tables serve depends on the pool of their namespace.
     let known = store.clone();
     let tables_of = move |pool: NodePool| {
@@ -166,6 +168,9 @@ fn with_archive_news(
 async fn reconcile(table: Arc<Table>, reconciler: Arc<Reconciler>) -> Result<Action, Error> {
     // Without the list of pools it could seem that there is none.
     let _ = reconciler.pools.wait_until_ready().await;
+    if reconciler.context.has_restore_kind() {
+        let _ = reconciler.restores.wait_until_ready().await;
+    }
     let namespace = table.namespace().unwrap_or_default();
     let handle = |event| async {
         match event {
@@ -224,7 +229,12 @@ impl Reconciler {
             Ok(there) => there,
             Err(error) => return failed(error),
         };
-        match decide(table, &name, there.as_ref()) {
+        let decision = match handover(&self.restores.state(), table, &name, there.as_ref()) {
+            Some(Handover::Wait(verdict)) => Decision::Report(verdict),
+            Some(Handover::Adopt) => decide::declare(table, true),
+            None => decide(table, &name, there.as_ref()),
+        };
+        match decision {
             Decision::Report(verdict) => Ok(verdict),
             Decision::Describe(there) => {
                 status::describe(there, table, status);

@@ -19,8 +19,15 @@ pub const API_VERSION: &str = "stator.dev/v1alpha1";
 /// The kind of the objects that are read.
 pub const KIND: &str = "Table";
 /// Other kinds of the same group and version.
-const OTHER_KINDS: &[&str] =
-    &["NodePool", "ObjectStore", "Backup", "BackupSchedule", "RemoteCluster", "GlobalTable"];
+const OTHER_KINDS: &[&str] = &[
+    "NodePool",
+    "ObjectStore",
+    "Backup",
+    "BackupSchedule",
+    "ClusterRestore",
+    "RemoteCluster",
+    "GlobalTable",
+];
 /// Bytes of a file, at most: 1,000 tables with room for comments.
 pub const FILE_BYTES: usize = 1024 * 1024;
 /// Documents of a file, at most, those that hold nothing included.

@@ -8,9 +8,9 @@ use kube::CustomResourceExt;
 use serde_json::json;
 
 use super::{
-    AccessKey, Backup, BackupSchedule, FEWEST_NODES, GlobalTable, NodePool, ObjectStore,
-    RemoteCluster, Table, access_key, backup, backup_schedule, global_table, node_pool,
-    object_store, reference, remote_cluster, table,
+    AccessKey, Backup, BackupSchedule, ClusterRestore, FEWEST_NODES, GlobalTable, NodePool,
+    ObjectStore, RemoteCluster, Table, access_key, backup, backup_schedule, cluster_restore,
+    global_table, node_pool, object_store, reference, remote_cluster, table,
 };
 
 /// A rule in the Common Expression Language, over a whole object: `self`, and `oldSelf` when it is changed.
@@ -66,13 +66,14 @@ pub fn files() -> Vec<(String, String)> {
 }
 
 /// The definitions of all kinds.
-pub fn definitions() -> [CustomResourceDefinition; 8] {
+pub fn definitions() -> [CustomResourceDefinition; 9] {
     [
         definition(Table::crd(), table::COLUMNS, table::RULES),
         definition(NodePool::crd(), node_pool::COLUMNS, node_pool::RULES),
         definition(ObjectStore::crd(), object_store::COLUMNS, object_store::RULES),
         definition(Backup::crd(), backup::COLUMNS, backup::RULES),
         definition(BackupSchedule::crd(), backup_schedule::COLUMNS, backup_schedule::RULES),
+        definition(ClusterRestore::crd(), cluster_restore::COLUMNS, cluster_restore::RULES),
         definition(RemoteCluster::crd(), remote_cluster::COLUMNS, remote_cluster::RULES),
         definition(GlobalTable::crd(), global_table::COLUMNS, global_table::RULES),
         definition(AccessKey::crd(), access_key::COLUMNS, access_key::RULES),

@@ -31,6 +31,16 @@ pub enum Reason {
     Unrestorable,
     /// The object store has a table of this name from another cluster.
     ArchiveFound,
+    /// The status has the plan of a restore, and nothing is restored.
+    DryRun,
+    /// The tables are back.
+    Restored,
+    /// The restore of a cluster loses changes or tables, and a user has to accept that.
+    LossNotAccepted,
+    /// A ClusterRestore brings the table back.
+    WaitingForRestore,
+    /// The table is restored, and gets its time to live when a user releases that.
+    ExpiryPaused,
     /// The object is deleted, and waits for the last backup of its table.
     BackingUp,
     /// The Backup to be restored is not available yet.

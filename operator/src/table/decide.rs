@@ -59,22 +59,25 @@ pub(super) fn decide<'a>(
     }
     match own.filter(|own| own.restore.is_some() || status::is_accepted(object)) {
         Some(own) => Decision::Describe(own),
-        None => {
-            let mut spec = object.spec.table.clone();
-            // Nodes of earlier releases refuse the field, even if it asks for nothing.
-            spec.continuous_backups.take_if(|it| !it.point_in_time_recovery_enabled);
-            let (restore_from, never_empty) = (None, object.spec.restore_from.is_some());
-            let declaration = DeclareTable {
-                object: owner,
-                adopt,
-                spec,
-                restore_from,
-                never_empty,
-                backup_stores: Vec::new(),
-            };
-            Decision::Declare(Box::new(declaration))
-        }
+        None => declare(object, adopt),
     }
+}
+
+/// Declares the table of an object. With `adopt`, also if clients have made it.
+pub(super) fn declare(object: &Table, adopt: bool) -> Decision<'static> {
+    let mut spec = object.spec.table.clone();
+    // Nodes of earlier releases refuse the field, even if it asks for nothing.
+    spec.continuous_backups.take_if(|it| !it.point_in_time_recovery_enabled);
+    let (restore_from, never_empty) = (None, object.spec.restore_from.is_some());
+    let declaration = DeclareTable {
+        object: owner(object),
+        adopt,
+        spec,
+        restore_from,
+        never_empty,
+        backup_stores: Vec::new(),
+    };
+    Decision::Declare(Box::new(declaration))
 }
 
 /// How far a table is on its way to what its object says.
@@ -123,7 +126,10 @@ pub(crate) fn failed(error: RequestError) -> Result<Verdict, Error> {
             } else if reason == Refusal::StoreUnavailable {
                 Verdict::reconciling(Reason::WaitingForObjectStore, message)
             } else if reason == Refusal::ArchiveFound {
-                Verdict::stalled(Reason::ArchiveFound, message)
+                let text = format!(
+                    "{message}; or bring all tables back at one instant by a ClusterRestore"
+                );
+                Verdict::stalled(Reason::ArchiveFound, text)
             } else if reason == Refusal::Unrestorable {
                 Verdict::stalled(Reason::Unrestorable, message)
             } else {

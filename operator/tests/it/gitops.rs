@@ -26,6 +26,8 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::ThisCluster
         | Reason::Replicating
         | Reason::Detached
+        | Reason::Restored
+        | Reason::DryRun
         | Reason::Scheduled => (Phase::Ready, ["Healthy", "Current"]),
         Reason::TableChanging
         | Reason::TableBusy
@@ -54,6 +56,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::WaitingForAddress
         | Reason::ReplicasChanging
         | Reason::ReplicaUnreachable
+        | Reason::WaitingForRestore
         | Reason::Failing => (Phase::Reconciling, WAIT),
         Reason::InvalidSpec
         | Reason::KeyExpired
@@ -80,6 +83,8 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::SettingsDiffer
         | Reason::CreationFailed
         | Reason::AuthorityNotCopied
+        | Reason::ExpiryPaused
+        | Reason::LossNotAccepted
         | Reason::DisksElsewhere => (Phase::Stalled, ["Degraded", "Failed"]),
         Reason::Paused => (Phase::Stalled, ["Suspended", "Failed"]),
         Reason::Suspended => (Phase::Ready, ["Suspended", "Current"]),

@@ -157,6 +157,7 @@ impl Namespace {
             "ObjectStore",
             "Backup",
             "BackupSchedule",
+            "ClusterRestore",
             "RemoteCluster",
             "GlobalTable",
             "AccessKey",
