@@ -340,6 +340,7 @@ pub(crate) fn requeue_for(verdict: &Verdict) -> Action {
         Reason::RestoreFailing,
         Reason::ExpiryPaused,
         Reason::WaitingForRestore,
+        Reason::NotRestored,
         Reason::StoreFailing,
         Reason::WaitingForSecret,
         Reason::WaitingForTable,

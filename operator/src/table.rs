@@ -14,7 +14,7 @@ use kube::runtime::finalizer::Event;
 use kube::runtime::reflector::{self, ObjectRef, Store};
 use kube::runtime::{Controller, Predicate, WatchStreamExt, predicates, watcher};
 use kube::{Api, ResourceExt};
-use stator_admin::api::DeclareTable;
+use stator_admin::api::{self, DeclareTable};
 use tokio::sync::mpsc::Receiver;
 use tokio::time::{Interval, MissedTickBehavior, interval};
 
@@ -30,6 +30,7 @@ mod decide;
 mod default_pool;
 mod deletion;
 mod recovery;
+mod restore;
 mod source;
 mod status;
 #[cfg(test)]
@@ -232,19 +233,15 @@ impl Reconciler {
         let decision = match handover(&self.restores.state(), table, &name, there.as_ref()) {
             Some(Handover::Wait(verdict)) => Decision::Report(verdict),
             Some(Handover::Adopt) => decide::declare(table, true),
-            None => decide(table, &name, there.as_ref()),
+            None => match self.not_restored(table, there.as_ref()).await? {
+                Some(verdict) => Decision::Report(verdict),
+                None => decide(table, &name, there.as_ref()),
+            },
         };
         match decision {
             Decision::Report(verdict) => Ok(verdict),
             Decision::Describe(there) => {
-                status::describe(there, table, status);
-                let pool = pool_of(&self.pools, &table.namespace().unwrap_or_default());
-                status.endpoint = pool
-                    .and_then(|pool| pool.status.as_ref()?.endpoint.clone())
-                    .or(status.endpoint.take());
-                if self.context.has_backup_kinds() {
-                    recovery::describe(there, status, table.metadata.generation, Timestamp::now());
-                }
+                self.describe(table, there, status);
                 Ok(decide::progress(table, there))
             }
             Decision::Declare(mut declaration) => {
@@ -255,9 +252,28 @@ impl Reconciler {
                     return Ok(refusal);
                 }
                 status.accepted_generation = table.metadata.generation;
+                // It was of a table that is gone.
+                status.restore_summary.take_if(|_| there.is_none());
                 let text = "the table is being made or changed";
                 Ok(Verdict::reconciling(Reason::TableChanging, text))
             }
+        }
+    }
+
+    /// Takes over what the nodes say of the table, as far as the API server knows the fields.
+    fn describe(&self, table: &Table, there: &api::Table, status: &mut TableObjectStatus) {
+        status::describe(there, table, status);
+        let pool = pool_of(&self.pools, &table.namespace().unwrap_or_default());
+        status.endpoint =
+            pool.and_then(|pool| pool.status.as_ref()?.endpoint.clone()).or(status.endpoint.take());
+        if self.context.has_backup_kinds() {
+            recovery::describe(there, status, table.metadata.generation, Timestamp::now());
+            status.restore_summary = restore::summary(there, status.restore_summary.take());
+        }
+        if let Some(summary) = &mut status.restore_summary
+            && !self.context.has_restore_kind()
+        {
+            (summary.source_backup_id, summary.restored_item_count) = (None, None);
         }
     }
 
@@ -309,6 +325,11 @@ impl Reconciler {
             for (reason, note) in recovery::warnings(&before.cloned().unwrap_or_default(), &status)
             {
                 self.context.record_event(table, EventType::Warning, reason, &note).await;
+            }
+            if let Some(note) = restore::completion(before, &status) {
+                self.context
+                    .record_event(table, EventType::Normal, Reason::Restored.name(), &note)
+                    .await;
             }
             let before = before.map(|it| it.conditions.as_slice()).unwrap_or_default();
             self.context.announce(table, verdict, before).await;

@@ -29,6 +29,8 @@ pub enum Reason {
     RestoreFailing,
     /// The source of the restore does not exist, or does not fit the table.
     Unrestorable,
+    /// The table exists, and did not come from the source that its object names.
+    NotRestored,
     /// The object store has a table of this name from another cluster.
     ArchiveFound,
     /// The status has the plan of a restore, and nothing is restored.

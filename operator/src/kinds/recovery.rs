@@ -95,12 +95,18 @@ pub struct RestoreStatus {
     pub source_table_name: String,
     /// The id of the cluster that had it.
     pub source_cluster: String,
+    /// The id of the backup, if the source is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub source_backup_id: Option<String>,
     /// The second up to which the table has all changes of the source.
     pub restore_date_time: Time,
     /// Whether items are still being restored.
     pub restore_in_progress: bool,
     /// About how many items there will be. `itemCount` says how many there are.
     pub expected_item_count: i64,
+    /// How many items the table had when this object first found the restore complete.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restored_item_count: Option<i64>,
     /// How many partitions still lack items.
     pub partitions_left: i64,
 }

@@ -27,8 +27,8 @@ pub struct TableObjectSpec {
     /// The table.
     #[serde(flatten)]
     pub table: TableSpec,
-    /// From where the table gets its first items: one of three sources, with the same key. It has no effect if the table exists. Cannot be
-    /// changed.
+    /// From where the table gets its first items: one of three sources, with the same key. A table that exists is taken over only if it
+    /// came from that source. Can be removed, but not changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restore_from: Option<RestoreFrom>,
     /// What happens to the table when this object is deleted; Retain if absent.
@@ -160,8 +160,8 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         field: ".spec.restoreFrom",
-        rule: "has(self.spec.restoreFrom) == has(oldSelf.spec.restoreFrom) && \
-               (!has(self.spec.restoreFrom) || self.spec.restoreFrom == oldSelf.spec.restoreFrom)",
+        rule: "!has(self.spec.restoreFrom) || \
+               (has(oldSelf.spec.restoreFrom) && self.spec.restoreFrom == oldSelf.spec.restoreFrom)",
         message: "restoreFrom cannot be changed: make another Table",
     },
     Rule {

@@ -4,7 +4,7 @@ use kube::ResourceExt;
 use stator_admin::api::{self, DeclareTable, Owner, Reason as Refusal, TableStatus};
 use stator_admin_client::Error as RequestError;
 
-use super::{ADOPT, owner, recovery, status};
+use super::{ADOPT, owner, restore, status};
 use crate::error::Error;
 use crate::kinds::{Reason, Table, Verdict};
 use crate::mirrors;
@@ -83,7 +83,7 @@ pub(super) fn declare(object: &Table, adopt: bool) -> Decision<'static> {
 /// How far a table is on its way to what its object says.
 pub(super) fn progress(object: &Table, there: &api::Table) -> Verdict {
     if let Some(restore) = &there.restore {
-        return recovery::progress(restore, there);
+        return restore::progress(restore, there);
     }
     if there.status != TableStatus::Active {
         let text = format!("the table is {}", there.status.name());

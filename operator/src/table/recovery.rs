@@ -1,28 +1,22 @@
-//! What the status of a `Table` says about its archive and its restore. Pure.
+//! What the status of a `Table` says about its archive. Pure.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use stator_admin::api::{self, Behind, Recovery, Restoring};
+use stator_admin::api::{self, Behind, Recovery};
 
-use crate::backups::{number, time};
-use crate::kinds::{
-    BACKUPS_HEALTHY, GapStatus, Reason, RecoveryStatus, RestoreStatus, TableObjectStatus, Verdict,
-    condition,
-};
+use crate::backups::time;
+use crate::kinds::{BACKUPS_HEALTHY, GapStatus, RecoveryStatus, TableObjectStatus, condition};
 
 /// How old `latestRestorableDateTime` may be. Each change of it is a write to the API server.
 const LATEST_AGE: SignedDuration = SignedDuration::from_mins(4);
 
-/// Takes over what the nodes say of the archive and the restore of a table.
+/// Takes over what the nodes say of the archive of a table.
 pub(super) fn describe(
     there: &api::Table,
     status: &mut TableObjectStatus,
     generation: Option<i64>,
     now: Timestamp,
 ) {
-    let done = |it| RestoreStatus { restore_in_progress: false, partitions_left: 0, ..it };
-    status.restore_summary =
-        there.restore.as_ref().map(summary).or_else(|| status.restore_summary.take().map(done));
     let before = status.continuous_backups.take().unwrap_or_default();
     let conditions = status.conditions.clone();
     status.conditions.retain(|it| it.type_ != BACKUPS_HEALTHY);
@@ -43,17 +37,6 @@ pub(super) fn describe(
     let healthy = (BACKUPS_HEALTHY, is_healthy);
     status.conditions.push(condition(healthy, (reason, &text), &conditions, generation, now));
     status.continuous_backups = Some(window);
-}
-
-fn summary(restore: &Restoring) -> RestoreStatus {
-    RestoreStatus {
-        source_table_name: restore.table.clone(),
-        source_cluster: restore.cluster.clone(),
-        restore_date_time: time(restore.moment),
-        restore_in_progress: true,
-        expected_item_count: number(restore.expected_items),
-        partitions_left: number(restore.partitions_left),
-    }
 }
 
 fn health(recovery: &Recovery, window: &RecoveryStatus) -> (bool, &'static str, String) {
@@ -105,31 +88,6 @@ pub(super) fn warnings(
     });
     let fell_behind = fell_behind.map(|it| ("ArchiveBehind", it.message.clone()));
     fell_behind.into_iter().chain(new_gap.map(|text| ("ArchiveGap", text))).collect()
-}
-
-/// How far the restore into a table is.
-pub(super) fn progress(restore: &Restoring, there: &api::Table) -> Verdict {
-    let Restoring { table, cluster, expected_items, partitions_left, .. } = restore;
-    let (moment, all) = (time(restore.moment).0, there.partitions);
-    let state = match restore.to_the_end {
-        true => format!(
-            "with its last changes (all up to {moment}; later transactions may be incomplete)"
-        ),
-        false => format!("as it was at {moment}"),
-    };
-    let items = there.item_count.unwrap_or(0);
-    let text = format!(
-        "restoring the table {table} of the cluster {cluster} {state}: {items} of about {expected_items} items, {partitions_left} of \
-         {all} partitions left"
-    );
-    match &restore.problem {
-        None => Verdict::reconciling(Reason::Restoring, text),
-        Some(problem) => {
-            let text =
-                format!("{problem}; the nodes retry; to give up, delete this object; {text}");
-            Verdict::stalled(Reason::RestoreFailing, text)
-        }
-    }
 }
 
 #[cfg(test)]

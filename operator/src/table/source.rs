@@ -1,14 +1,28 @@
 //! `restoreFrom` of a `Table`, as the nodes get it.
 
 use k8s_openapi::jiff::Timestamp;
-use kube::Api;
-use stator_admin::api::{RestoreSource, RestoredState};
+use kube::{Api, ResourceExt};
+use stator_admin::api::{self, RestoreSource, RestoredState};
 
-use super::Reconciler;
+use super::{Reconciler, restore};
 use crate::error::Error;
-use crate::kinds::{Backup, BackupPhase, PointInTime, Reason, RestoreFrom, Verdict};
+use crate::kinds::{Backup, BackupPhase, PointInTime, Reason, RestoreFrom, Table, Verdict};
 
 impl Reconciler {
+    /// The verdict if an object would take over a table in place of the restore that it asks for.
+    pub(super) async fn not_restored(
+        &self,
+        object: &Table,
+        there: Option<&api::Table>,
+    ) -> Result<Option<Verdict>, Error> {
+        let there = there.filter(|it| restore::is_takeover(object, it));
+        let Some((from, there)) = object.spec.restore_from.as_ref().zip(there) else {
+            return Ok(None);
+        };
+        let source = self.source(from, &object.namespace().unwrap_or_default()).await?;
+        Ok(restore::mismatch(source.ok().as_ref(), there))
+    }
+
     /// The source that an object names, or why there is none now.
     pub(super) async fn source(
         &self,

@@ -3,7 +3,7 @@ use stator_admin::api;
 
 use super::decide::{Decision, decide, progress};
 use super::deletion::waits_for;
-use super::{ADOPT, backup_stores, status};
+use super::{ADOPT, backup_stores, restore, status};
 use crate::kinds::{Reason, Table};
 
 /// An object of the generation 2.
@@ -176,4 +176,59 @@ fn a_new_table_waits_only_for_the_stores_of_its_own_backups() {
     let schedules: Vec<_> = serde_json::from_value(schedules).unwrap();
     let backups: Vec<_> = serde_json::from_value(backups).unwrap();
     assert_eq!(backup_stores::stores(&object(json!({})), &schedules, &backups), ["far", "near"]);
+}
+
+/// A table with 120 items that came from the second 5 of `old`, long after that.
+fn restored(backup: Option<&str>) -> api::Table {
+    let restore = json!({
+        "table": "old", "cluster": "c1", "backup": backup, "moment": 5_000, "toTheEnd": false, "expectedItems": 9, "partitionsLeft": 0,
+    });
+    api::Table {
+        restored: serde_json::from_value(restore).unwrap(),
+        item_count: Some(120),
+        created: 900_000,
+        ..own()
+    }
+}
+
+#[test]
+fn a_table_that_exists_satisfies_only_the_source_that_it_came_from() {
+    let fits = |there: api::Table, table, state| {
+        let source = serde_json::from_value(json!({"table": table, "state": state})).unwrap();
+        restore::mismatch(Some(&source), &there).is_none()
+    };
+    assert!(fits(restored(Some("7")), "old", json!({"backup": "7"})));
+    assert!(!fits(restored(Some("7")), "old", json!({"backup": "8"})));
+    assert!(!fits(own(), "old", json!({"backup": "7"})));
+    assert!(fits(restored(None), "old", json!({"at": 5_000})));
+    assert!(!fits(restored(None), "old", json!({"at": 6_000})));
+    assert!(!fits(restored(None), "other", json!({"at": 5_000})));
+    assert!(!fits(restored(None), "old", json!("latest")));
+    assert!(fits(api::Table { created: 6_000, ..restored(None) }, "old", json!("latest")));
+    assert!(restore::mismatch(None, &restored(None)).is_some());
+}
+
+#[test]
+fn a_table_of_an_earlier_object_of_the_same_name_is_a_takeover() {
+    let is_takeover = |status, there: api::Table| {
+        let mut object = object(status);
+        object.metadata.creation_timestamp = Some(crate::backups::time(1_000));
+        restore::is_takeover(&object, &there)
+    };
+    assert!(is_takeover(json!({}), own()));
+    assert!(is_takeover(json!({"tableArn": "arn"}), table(&api::Owner::Retained)));
+    assert!(!is_takeover(json!({"tableArn": "arn"}), own()));
+    assert!(!is_takeover(json!({}), api::Table { created: 1_001, ..own() }));
+}
+
+#[test]
+fn a_restore_that_was_never_seen_under_way_is_reported_once_with_its_items() {
+    let mut status = status::last_known(&object(json!({})));
+    status.restore_summary = restore::summary(&restored(Some("7")), None);
+    let text = "restored from the table old of the cluster c1 as it was at 1970-01-01T00:00:05Z (backup 7); it has 120 items";
+    assert_eq!(restore::completion(None, &status).as_deref(), Some(text));
+    let (before, grown) =
+        (status.clone(), api::Table { item_count: Some(121), ..restored(Some("7")) });
+    status.restore_summary = restore::summary(&grown, status.restore_summary.take());
+    assert_eq!(restore::completion(Some(&before), &status), None);
 }

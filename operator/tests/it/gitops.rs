@@ -85,6 +85,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::AuthorityNotCopied
         | Reason::ExpiryPaused
         | Reason::LossNotAccepted
+        | Reason::NotRestored
         | Reason::DisksElsewhere => (Phase::Stalled, ["Degraded", "Failed"]),
         Reason::Paused => (Phase::Stalled, ["Suspended", "Failed"]),
         Reason::Suspended => (Phase::Ready, ["Suspended", "Current"]),

@@ -542,8 +542,8 @@ spec:
                 type: string
               restoreFrom:
                 description: |-
-                  From where the table gets its first items: one of three sources, with the same key. It has no effect if the table exists. Cannot be
-                  changed.
+                  From where the table gets its first items: one of three sources, with the same key. A table that exists is taken over only if it
+                  came from that source. Can be removed, but not changed.
                 properties:
                   backupRef:
                     description: A Backup object.
@@ -942,6 +942,13 @@ spec:
                   restoreInProgress:
                     description: Whether items are still being restored.
                     type: boolean
+                  restoredItemCount:
+                    description: How many items the table had when this object first found the restore complete.
+                    format: int64
+                    type: integer
+                  sourceBackupId:
+                    description: The id of the backup, if the source is one.
+                    type: string
                   sourceCluster:
                     description: The id of the cluster that had it.
                     type: string
@@ -980,9 +987,7 @@ spec:
           rule: "(has(self.spec.tableName) ? self.spec.tableName : self.metadata.name) == (has(oldSelf.spec.tableName) ? oldSelf.spec.tableName : oldSelf.metadata.name)"
         - fieldPath: .spec.restoreFrom
           message: "restoreFrom cannot be changed: make another Table"
-          rule: >-
-            has(self.spec.restoreFrom) == has(oldSelf.spec.restoreFrom) &&
-            (!has(self.spec.restoreFrom) || self.spec.restoreFrom == oldSelf.spec.restoreFrom)
+          rule: "!has(self.spec.restoreFrom) || (has(oldSelf.spec.restoreFrom) && self.spec.restoreFrom == oldSelf.spec.restoreFrom)"
         - fieldPath: .spec.restoreFrom
           message: give one of backupRef, pointInTime and objectStore
           rule: "!has(self.spec.restoreFrom) || [has(self.spec.restoreFrom.backupRef), has(self.spec.restoreFrom.pointInTime), has(self.spec.restoreFrom.objectStore)].exists_one(it, it)"
