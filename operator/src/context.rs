@@ -341,6 +341,7 @@ pub(crate) fn requeue_for(verdict: &Verdict) -> Action {
         Reason::ExpiryPaused,
         Reason::WaitingForRestore,
         Reason::NotRestored,
+        Reason::KeyMissing,
         Reason::StoreFailing,
         Reason::WaitingForSecret,
         Reason::WaitingForTable,

@@ -27,6 +27,7 @@ mod context;
 mod databases;
 mod error;
 pub mod identity;
+mod key_secrets;
 pub mod kinds;
 pub mod layout;
 mod lease;

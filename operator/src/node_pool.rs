@@ -174,12 +174,16 @@ async fn advance(
     let mistake =
         annotations::carry_out(pool, namespace, &mut observed, &mut notes, context).await?;
 
-    let Plan { sizes, actions, mut verdict } = plan::next(pool, &sets, &identity, &observed);
+    let mut plan = plan::next(pool, &sets, &identity, &observed);
     let level = observed.cluster.as_ref().map(|it| it.status.feature_level);
     let has_region_port = region_port::is_open(&pool.spec, status, identity.is_formed, level);
     let (pool, missing) = &client_tls::possible(pool, level, status, context).await?;
     let frame =
         Frame { namespace, pool, identity: &identity, platform: context.platform, has_region_port };
+    if let Some(secret) = secrets::disk_keys(pool, namespace, context).await? {
+        plan.lack_key(secret);
+    }
+    let Plan { sizes, actions, mut verdict } = plan;
     let awaited = region_port::publish(frame, &authorities, level, status, context).await?;
     let awaited =
         missing.clone().or(client_tls::publish(frame, status, context).await?).or(awaited);

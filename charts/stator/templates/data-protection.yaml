@@ -1,6 +1,8 @@
 {{- /* Protects the objects that protected tables need. The API server itself checks the Tables of the namespace, even while no operator runs.
 If it cannot, for example without the kind Table, it allows the deletion: otherwise no namespace could be deleted any more. */}}
 {{- if .Values.crds }}
+{{- /* The operator labels the Secrets of disk keys and key rings. They stay even if their owner, such as a SealedSecret, is deleted. */}}
+{{- $isKey := `oldObject.metadata.?labels.orValue({}).exists(it, it == "stator.dev/disk-key" || it.startsWith("key-ring.stator.dev/"))` }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -19,6 +21,7 @@ spec:
   - name: is-of-a-database
     expression: >-
       request.resource.resource in ["namespaces", "nodepools"] ||
+      {{ $isKey }} ||
       oldObject.metadata.?labels[?"app.kubernetes.io/managed-by"].orValue("") == "stator-operator"
   # The operator replaces a deleted access key, and applications can still use the old one.
   - name: is-needed
@@ -33,7 +36,8 @@ spec:
   - name: is-not-collected
     expression: >-
       !(request.userInfo.username in ["system:serviceaccount:kube-system:generic-garbage-collector", "system:kube-controller-manager"]) ||
-      request.resource.resource in ["namespaces", "nodepools"]
+      request.resource.resource in ["namespaces", "nodepools"] ||
+      {{ $isKey }}
   variables:
   - name: isProtected
     expression: params.spec.?deletionProtectionEnabled.orValue(false)

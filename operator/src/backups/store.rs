@@ -26,7 +26,7 @@ use crate::kinds::{
     ObjectStore, ObjectStoreSpec, ObjectStoreStatus, Phase, Reason, Reference, Verdict,
 };
 use crate::table::{ABANDON, failed};
-use crate::{objects, obstacles};
+use crate::{key_secrets, objects, obstacles};
 
 /// The object waits until the nodes have forgotten the store.
 const FINALIZER: &str = "stator.dev/object-store";
@@ -118,6 +118,15 @@ impl Reconciler {
             Ok(there) => there,
             Err(error) => return failed(error),
         };
+        // Only now: the nodes refuse a ring that lacks a key, and the earlier one is still needed then.
+        let ring = spec.key_ring_secret_ref.as_ref().map(|it| it.name.as_str());
+        key_secrets::protect(
+            &key_secrets::key_ring(&name),
+            ring.as_slice(),
+            namespace,
+            &self.context,
+        )
+        .await?;
         status.current_key = there.keys.iter().max().map(|key| i64::from(*key));
         status.keys_needed = there.keys_needed.into_iter().map(i64::from).collect();
         Ok(match there.problem {
@@ -137,10 +146,17 @@ impl Reconciler {
     }
 
     async fn forget_store(&self, store: &ObjectStore) -> Result<Action, Error> {
-        let name = store.name_any();
+        let (name, namespace) = (store.name_any(), store.namespace().unwrap_or_default());
         let refusal =
             self.databases.let_go(store, async |it| it.client.delete_store(&name).await).await?;
-        let Some(why) = refusal else { return Ok(Action::await_change()) };
+        let Some(why) = refusal else {
+            // Nodes go on using a store that is abandoned.
+            if !store.annotations().contains_key(ABANDON) {
+                key_secrets::protect(&key_secrets::key_ring(&name), &[], &namespace, &self.context)
+                    .await?;
+            }
+            return Ok(Action::await_change());
+        };
         let text = format!(
             "it is to be deleted, but {why}: end that first, or set the annotation {ABANDON}, and nodes go on using the store"
         );
@@ -179,17 +195,21 @@ fn declaration(
     if let Ok(StoreUri { kind, .. }) = spec.settings.uri.parse() {
         credentials.retain(|field, _| is_credential_of(kind, field));
     }
-    let secrets = [
-        (&spec.credentials_secret_ref, &credentials, "credentialsSecretRef"),
-        (&spec.key_ring_secret_ref, &key_ring, "keyRingSecretRef"),
-    ];
-    for (named, fields, field) in secrets {
-        if let Some(Reference { name }) = named.as_ref().filter(|_| fields.is_empty()) {
-            let text = format!(
-                "the Secret {name} does not exist, or lacks the fields that `kubectl explain objectstore.spec.{field}` lists"
-            );
-            return Err(Verdict::reconciling(Reason::WaitingForSecret, text));
-        }
+    if let Some(Reference { name }) =
+        spec.key_ring_secret_ref.as_ref().filter(|_| key_ring.is_empty())
+    {
+        return Err(key_secrets::missing(
+            name,
+            "no other cluster can restore without this key ring",
+        ));
+    }
+    if let Some(Reference { name }) =
+        spec.credentials_secret_ref.as_ref().filter(|_| credentials.is_empty())
+    {
+        let text = format!(
+            "the Secret {name} does not exist, or lacks the fields that `kubectl explain objectstore.spec.credentialsSecretRef` lists"
+        );
+        return Err(Verdict::reconciling(Reason::WaitingForSecret, text));
     }
     let declared = DeclareStore { spec: spec.settings.clone(), credentials, key_ring };
     match declared.validate(name) {
@@ -230,7 +250,7 @@ mod tests {
         let key = "0".repeat(64);
         for (verdict, reason, text) in [
             (declare(&["password"], Some(&key)), Reason::WaitingForSecret, "Secret bucket"),
-            (declare(&PAIR, None), Reason::WaitingForSecret, "Secret keys"),
+            (declare(&PAIR, None), Reason::KeyMissing, "Secret keys"),
             (declare(&PAIR, Some("short")), Reason::InvalidSpec, "keyRing.1: is 64 hexadecimal"),
         ] {
             let verdict = verdict.expect_err(text);

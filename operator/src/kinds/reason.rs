@@ -57,6 +57,8 @@ pub enum Reason {
     StoreFailing,
     /// A Secret of the object store is missing.
     WaitingForSecret,
+    /// The Secret of a disk key or of a key ring is missing.
+    KeyMissing,
     /// The object is deleted, and its store or backup is still needed.
     InUse,
     /// The backup can be restored.

@@ -14,6 +14,7 @@ use stator_admin::api::{Command, NodeState, SetState};
 use super::lost;
 use super::observed::{Cluster, Observed};
 use crate::identity::Identity;
+use crate::key_secrets;
 use crate::kinds::{NodePool, NodePoolSpec, Reason, Verdict, WhenScaled, is_ready};
 use crate::layout::{self, Set};
 
@@ -57,6 +58,20 @@ pub(super) enum PoolAction {
     RecreateSet { set: String },
 }
 
+impl PoolAction {
+    const fn stops_a_node(&self) -> bool {
+        matches!(self, Self::ReleaseClaim { .. } | Self::Restart { .. })
+    }
+}
+
+impl Plan {
+    /// Stops no node while the Secret of a disk key is missing. Those that run may have the last copy of the key.
+    pub(super) fn lack_key(&mut self, secret: &str) {
+        self.actions.retain(|it| !it.stops_a_node());
+        self.verdict = key_secrets::missing(secret, "no node can start without this disk key");
+    }
+}
+
 /// The sets of a pool, and its `spec`.
 #[derive(Clone, Copy)]
 pub(super) struct Wanted<'a> {
@@ -75,11 +90,8 @@ pub(super) fn next(
     if let Some(lost) = lost::verdict(identity, layout::nodes(sets).len(), observed) {
         plan.verdict = lost;
     }
-    let stops_a_node = |it: &PoolAction| {
-        matches!(it, PoolAction::ReleaseClaim { .. } | PoolAction::Restart { .. })
-    };
     let is_ready = pool.status.as_ref().is_some_and(|it| is_ready(&it.conditions));
-    if is_ready && plan.actions.iter().any(stops_a_node) {
+    if is_ready && plan.actions.iter().any(PoolAction::stops_a_node) {
         // First the pool reports that it is not ready: a program that waits until it is ready again must not find the old condition.
         plan.actions.clear();
     }

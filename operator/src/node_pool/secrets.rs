@@ -16,6 +16,7 @@ use crate::authority::NODE_DAYS;
 use crate::context::Context;
 use crate::error::Error;
 use crate::identity::{self, Identity};
+use crate::key_secrets::{self, DISK_KEY};
 use crate::kinds::NodePool;
 use crate::layout::Set;
 use crate::objects::{self, Frame};
@@ -63,6 +64,18 @@ pub(super) async fn identity(
     }
     context.create(namespace, &objects::identity(&minted)).await?;
     Ok(Some((minted, Notes::default())))
+}
+
+/// Protects the Secrets with the disk keys of a pool. Returns one that does not exist.
+pub(super) async fn disk_keys<'a>(
+    pool: &'a NodePool,
+    namespace: &str,
+    context: &Context,
+) -> Result<Option<&'a str>, Error> {
+    let Some(encryption) = &pool.spec.encryption else { return Ok(None) };
+    let names: Vec<_> =
+        encryption.keys.iter().filter_map(|key| key.secret_name.as_deref()).collect();
+    key_secrets::protect(DISK_KEY, &names, namespace, context).await
 }
 
 /// Makes sure that the nodes of a set have certificates, and renews these in time.

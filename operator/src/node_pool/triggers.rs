@@ -21,6 +21,7 @@ use tokio::time::{Interval, MissedTickBehavior, interval};
 use super::observed::Cluster;
 use super::plan;
 use crate::context::Shared;
+use crate::key_secrets::DISK_KEY;
 use crate::kinds::{NodePool, Reason, Table};
 use crate::objects;
 
@@ -62,7 +63,8 @@ pub(super) fn from_deletions(
     let claims = deleted::<PersistentVolumeClaim>(client, namespace, &nodes);
     let secrets = deleted::<Secret>(client, namespace, &ours);
     let tables = deleted::<Table>(client, namespace, "");
-    let found = select(claims, select(secrets, tables));
+    let keys = deleted::<Secret>(client, namespace, DISK_KEY);
+    let found = select(select(claims, keys), select(secrets, tables));
     found.flat_map(move |namespace| {
         let all = pools.state().into_iter();
         let there = all.filter(|pool| pool.namespace() == namespace);

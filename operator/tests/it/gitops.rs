@@ -86,6 +86,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::ExpiryPaused
         | Reason::LossNotAccepted
         | Reason::NotRestored
+        | Reason::KeyMissing
         | Reason::DisksElsewhere => (Phase::Stalled, ["Degraded", "Failed"]),
         Reason::Paused => (Phase::Stalled, ["Suspended", "Failed"]),
         Reason::Suspended => (Phase::Ready, ["Suspended", "Current"]),

@@ -531,3 +531,13 @@ fn the_mode_of_throughput_is_set_only_if_the_pool_names_another() {
         Reason::NodesReady,
     );
 }
+
+#[test]
+fn no_node_is_restarted_while_a_disk_key_is_missing() {
+    let mut observed = well(3);
+    observed.pod("default-b-0").revision = Some("old".to_owned());
+    let mut plan = decide(3, &observed);
+    assert_eq!(plan.actions.len(), 1);
+    plan.lack_key("disk-key");
+    assert_eq!((plan.actions, plan.verdict.phase), (vec![], Phase::Stalled));
+}
