@@ -157,10 +157,16 @@ impl Reconciler {
             }
             return Ok(Action::await_change());
         };
+        // Kubernetes cannot take a deletion back, so this may last: the nodes still need new credentials and keys.
+        let mut status = store.status.clone().unwrap_or_default();
+        let declared = match is_paused(store) {
+            true => Verdict::paused(),
+            false => self.declare_store(store, &namespace, &mut status).await?,
+        };
         let text = format!(
-            "it is to be deleted, but {why}: end that first, or set the annotation {ABANDON}, and nodes go on using the store"
+            "it is to be deleted, but {why}: end that first, or to keep the store set the annotation {ABANDON} and apply it again; {}",
+            declared.message
         );
-        let status = store.status.clone().unwrap_or_default();
         self.report_store(store, &Verdict::stalled(Reason::InUse, text), status).await?;
         Err(Error::Stays)
     }
