@@ -43,6 +43,8 @@ defaultPool:
   # Pods without a memory request are the first to be evicted when a host runs out of memory.
   resources:
     requests: {cpu: 100m, memory: 512Mi}
+# With false, such a Table waits for a NodePool of yours. Use that if all databases must be encrypted: encryption cannot be added later.
+createDefaultPool: true
 
 # If this is not empty, each database without an ObjectStore `default` gets one with this spec, and with the name of its namespace appended to
 # the uri. Secrets that it names must be in that namespace. Later changes here do not change existing stores. For example:

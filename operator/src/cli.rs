@@ -73,6 +73,10 @@ pub struct NodeDefaults {
     #[arg(long, env = "STATOR_OPENSHIFT", value_name = "BOOL", default_value_t = false, action = ArgAction::Set)]
     pub openshift: bool,
 
+    /// Whether a NodePool is created for a Table if its namespace has none
+    #[arg(long, env = "STATOR_CREATE_DEFAULT_POOL", value_name = "BOOL", default_value_t = true, action = ArgAction::Set)]
+    pub create_default_pool: bool,
+
     /// A YAML file with the spec of the NodePool that is created for a Table if its namespace has none
     /// [default: three nodes with a disk of 10Gi each]
     #[arg(long, env = "STATOR_POOL_DEFAULTS", value_name = "FILE")]

@@ -51,8 +51,8 @@ pub(crate) struct Context {
     pub(crate) image: String,
     pub(crate) region: String,
     pub(crate) platform: Platform,
-    /// The `spec` of pools that the operator creates for tables.
-    pub(crate) pool_defaults: NodePoolSpec,
+    /// The `spec` of pools that the operator creates for tables, if it does.
+    pub(crate) pool_defaults: Option<NodePoolSpec>,
     /// The `spec` of the stores that it creates, if it does.
     pub(crate) store_defaults: Option<ObjectStoreSpec>,
     has_backup_kinds: AtomicBool,
@@ -80,7 +80,7 @@ impl Context {
             image: nodes.image.clone(),
             region: nodes.region.clone(),
             platform: if nodes.openshift { Platform::OpenShift } else { Platform::Kubernetes },
-            pool_defaults,
+            pool_defaults: nodes.create_default_pool.then_some(pool_defaults),
             store_defaults,
             has_backup_kinds: AtomicBool::new(false),
             has_restore_kind: AtomicBool::new(false),

@@ -224,7 +224,7 @@ impl Reconciler {
         // The nodes of a pool that was deleted may answer a little longer.
         let cluster = self.context.clusters.get(namespace).filter(|_| self.has_pool(namespace));
         let Some(cluster) = cluster else {
-            return self.without_cluster(namespace).await;
+            return self.without_cluster(table, namespace).await;
         };
         let there = match cluster.table(&name).await {
             Ok(there) => there,

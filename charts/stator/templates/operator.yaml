@@ -73,6 +73,10 @@ spec:
         - name: STATOR_OPENSHIFT
           value: "true"
         {{- end }}
+        {{- if eq (toString .Values.createDefaultPool) "false" }}
+        - name: STATOR_CREATE_DEFAULT_POOL
+          value: "false"
+        {{- end }}
         - name: STATOR_POOL_DEFAULTS
           value: /etc/stator-operator/default-pool.yaml
         {{- if .Values.defaultObjectStore }}

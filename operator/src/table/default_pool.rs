@@ -2,28 +2,40 @@
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::api::PostParams;
 use kube::{Api, ResourceExt};
 
 use super::Reconciler;
 use crate::error::Error;
 use crate::identity::{self, Identity};
-use crate::kinds::{NodePool, NodePoolSpec, Reason, Verdict};
+use crate::kinds::{NodePool, NodePoolSpec, Reason, Table, Verdict};
 use crate::layout;
 
 /// The name of the pool that is made.
 const NAME: &str = "default";
+/// How long a table waits for a pool that is applied together with it. Encryption and zones cannot be added to a pool later.
+const GRACE: SignedDuration = SignedDuration::from_secs(5);
 
 impl Reconciler {
     /// Returns what tables of this namespace wait for.
-    pub(super) async fn without_cluster(&self, namespace: &str) -> Result<Verdict, Error> {
+    pub(super) async fn without_cluster(
+        &self,
+        table: &Table,
+        namespace: &str,
+    ) -> Result<Verdict, Error> {
         let pools = self.pools.state();
         let pool = pools.iter().find(|pool| pool.namespace().as_deref() == Some(namespace));
         if let Some(pool) = pool {
             return Ok(waits_for(pool));
         }
         let client = || self.context.client.clone();
-        let defaults = &self.context.pool_defaults;
+        let age =
+            table.creation_timestamp().map_or(GRACE, |it| Timestamp::now().duration_since(it.0));
+        let defaults = match spec_for(self.context.pool_defaults.as_ref(), age) {
+            Ok(defaults) => defaults,
+            Err(verdict) => return Ok(verdict),
+        };
         let identities: Api<ConfigMap> = Api::namespaced(client(), namespace);
         let identity = identities.get_opt(identity::NAME).await?.and_then(|it| it.data);
         let identity = identity.as_ref().and_then(Identity::read);
@@ -41,6 +53,23 @@ impl Reconciler {
         let text = format!("this namespace had no NodePool, so {NAME} was created");
         Ok(Verdict::reconciling(Reason::NodePoolCreated, text))
     }
+}
+
+/// The pool that is created for a table of this age, or why none is.
+fn spec_for(
+    defaults: Option<&NodePoolSpec>,
+    age: SignedDuration,
+) -> Result<&NodePoolSpec, Verdict> {
+    // The clock of the API server may be ahead.
+    if age.abs() < GRACE {
+        return Err(Verdict::reconciling(
+            Reason::WaitingForNodes,
+            "this namespace has no NodePool yet",
+        ));
+    }
+    let text =
+        "this namespace has no NodePool, and the chart has createDefaultPool: false: apply one";
+    defaults.ok_or_else(|| Verdict::stalled(Reason::WaitingForNodes, text))
 }
 
 /// Repeats what the pool reports, so that a user need not look there.
@@ -63,4 +92,21 @@ fn needs_another(cluster: &Identity, defaults: &NodePoolSpec) -> Option<Verdict>
         cluster.initial_nodes.join(", ")
     );
     is_other.then(|| Verdict::stalled(Reason::WaitingForNodes, text))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::kinds::Phase;
+
+    #[test]
+    fn a_pool_is_created_only_after_some_seconds_and_only_if_the_chart_allows_it() {
+        let spec = layout::tests::spec(3, &[]);
+        let phase = |defaults, age| {
+            spec_for(defaults, SignedDuration::from_secs(age)).err().map(|it| it.phase)
+        };
+        assert_eq!(phase(Some(&spec), 4), Some(Phase::Reconciling));
+        assert_eq!(phase(Some(&spec), 5), None);
+        assert_eq!(phase(None, 5), Some(Phase::Stalled));
+    }
 }

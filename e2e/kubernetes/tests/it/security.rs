@@ -13,6 +13,7 @@ use rustls::pki_types::pem::PemObject as _;
 use serde_json::{Value, json};
 
 use crate::app::{App, Outcome};
+use crate::backups::until_says;
 use crate::namespace::{Namespace, in_namespace, table};
 use crate::pool::nodes;
 
@@ -52,8 +53,9 @@ async fn applications_get_what_their_keys_allow_from_an_encrypted_database() {
             json!(json!({"Version": "2012-10-17", "Statement": statement}).to_string());
         let policy = json!({"tables": ["note*"], "actions": ["dynamodb:*"]});
         let all = [
-            object("NodePool", "default", &pool),
+            // The order of files must not decide whether disks are encrypted.
             notes,
+            object("NodePool", "default", &pool),
             object("AccessKey", "shop", &json!({"policy": policy})),
             object(
                 "AccessKey",
@@ -63,6 +65,9 @@ async fn applications_get_what_their_keys_allow_from_an_encrypted_database() {
         ];
         for manifest in &all {
             namespace.apply(manifest).await.expect("it can be applied");
+            if manifest["kind"] == "Table" {
+                until_says(namespace, ("Table", "notes"), "WaitingForNodes", "NodePool").await;
+            }
         }
         for manifest in &all {
             let text = |value: &Value| value.as_str().expect("a text").to_owned();
