@@ -22,6 +22,7 @@ use crate::process::until;
 mod backup;
 mod cron;
 mod default_store;
+mod orphans;
 mod schedule;
 mod store;
 
@@ -71,13 +72,14 @@ pub(crate) async fn run(
     let providing = async {
         tokio::select! {
             () = default_store::keep(&reconciler, stores.clone()) => {}
+            () = orphans::expire(&reconciler, schedules.clone()) => {}
             () = stop() => {}
         }
     };
     tokio::join!(
         store::run(&reconciler, scope, (stores.clone(), changed_stores), stop()),
         backup::run(&reconciler, changed_backups, stop()),
-        schedule::run(&reconciler, scope, (schedules, changed_schedules), stop()),
+        schedule::run(&reconciler, scope, (schedules.clone(), changed_schedules), stop()),
         providing,
     );
 }

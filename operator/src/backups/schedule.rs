@@ -1,19 +1,20 @@
 //! The controller of `BackupSchedule` objects: creates and deletes `Backup` objects. It never asks the nodes.
 //!
-//! A schedule finds its Backups by a label and does not own them: they stay when it is deleted.
+//! A schedule finds its Backups by a label and does not own them: when it is deleted, they stay until their retention ends.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{Stream, StreamExt};
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{DeleteParams, PostParams};
+use kube::api::{DeleteParams, Patch, PatchParams, PostParams};
 use kube::core::PartialObjectMeta;
 use kube::runtime::controller::{Action, Config};
 use kube::runtime::events::EventType;
 use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::{Controller, watcher};
 use kube::{Resource, ResourceExt};
+use serde_json::json;
 
 use self::plan::{Plan, plan};
 use super::{AT_ONCE, Reconciler, api};
@@ -25,8 +26,12 @@ mod plan;
 #[cfg(test)]
 mod tests;
 
+pub(super) use plan::is_available;
+
 /// The label of Backups with the name of the schedule that created them.
 pub(crate) const SCHEDULE: &str = "stator.dev/schedule";
+/// Their annotation with its retention, which outlives the schedule.
+pub(super) const RETENTION: &str = "stator.dev/retention";
 /// How often a schedule looks at its tables and Backups, at least. That sends no request.
 const LOOK_EVERY: Duration = Duration::from_secs(60);
 /// How long a change of a Backup may take to be in the store of another watch.
@@ -66,12 +71,20 @@ impl Reconciler {
         let (mut tables, mut backups) = (self.tables.state(), self.backups.state());
         tables.retain(|it| it.namespace() == namespace);
         backups.retain(|it| it.namespace() == namespace);
-        let Plan { create, delete, skipped, verdict, mut status } =
+        let Plan { create, annotate, delete, skipped, verdict, mut status } =
             plan(schedule, &tables, &backups, now);
         let api = api::<Backup>(&self.context, namespace.as_deref());
         let how = PostParams { field_manager: Some(MANAGER.to_owned()), ..PostParams::default() };
         for backup in create {
             self.wrote(api.create(&how, &backup).await.map(drop))?;
+        }
+        let retention = Patch::Merge(
+            json!({"metadata": {"annotations": {RETENTION: schedule.spec.retention()}}}),
+        );
+        for name in annotate {
+            self.wrote(
+                api.patch_metadata(&name, &PatchParams::default(), &retention).await.map(drop),
+            )?;
         }
         for name in delete {
             self.wrote(api.delete(&name, &DeleteParams::default()).await.map(drop))?;
@@ -93,7 +106,7 @@ impl Reconciler {
     }
 
     /// Counts a write. One that was made already is no failure.
-    fn wrote(&self, result: kube::Result<()>) -> Result<(), Error> {
+    pub(super) fn wrote(&self, result: kube::Result<()>) -> Result<(), Error> {
         match result {
             Ok(()) => self.context.metrics.wrote(&Backup::kind(&())),
             Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => {}

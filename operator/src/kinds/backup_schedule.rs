@@ -61,6 +61,11 @@ pub struct BackupScheduleSpec {
 }
 
 impl BackupScheduleSpec {
+    /// The retention of its Backups.
+    pub fn retention(&self) -> Option<&String> {
+        self.template.as_ref()?.retention.as_ref()
+    }
+
     /// Whether it backs up this table. A selector that is not valid selects none.
     pub fn selects(&self, table: &Table) -> bool {
         let selector = self.table_selector.clone().and_then(|it| Selector::try_from(it).ok());

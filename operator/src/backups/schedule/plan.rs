@@ -8,7 +8,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::Selector;
 
-use super::SCHEDULE;
+use super::{RETENTION, SCHEDULE};
 use crate::backups::cron::Cron;
 use crate::backups::generated_name;
 use crate::context::is_paused;
@@ -24,6 +24,8 @@ const HISTORY: i64 = 7;
 #[derive(Debug)]
 pub(super) struct Plan {
     pub(super) create: Vec<Backup>,
+    /// Names of Backups that have another retention than the schedule.
+    pub(super) annotate: Vec<String>,
     /// Names of Backups.
     pub(super) delete: Vec<String>,
     /// Why backups that were due are not made.
@@ -47,11 +49,14 @@ pub(super) fn plan(
     let available = history.values().flatten().filter(|it| is_available(it));
     status.last_successful_time = available.filter_map(|it| it.creation_timestamp()).max();
     status.next_schedule_time = None;
-    let (create, delete, skipped) = Default::default();
-    let mut plan = Plan { create, delete, skipped, verdict: Verdict::paused(), status };
+    let (create, annotate, delete, skipped) = Default::default();
+    let mut plan = Plan { create, annotate, delete, skipped, verdict: Verdict::paused(), status };
     if is_paused(schedule) {
         return plan;
     }
+    let differing =
+        history.values().flatten().filter(|it| it.annotations().get(RETENTION) != spec.retention());
+    plan.annotate = differing.map(|it| it.name_any()).collect();
     let invalid = |text: String| Verdict::stalled(Reason::InvalidSpec, text);
     let cron = Cron::read(&spec.schedule, spec.time_zone.as_deref()).map_err(|it| it.to_string());
     let (cron, selected) = match cron.and_then(|cron| Ok((cron, selected(spec, tables)?))) {
@@ -114,6 +119,9 @@ impl Plan {
         let mut backup =
             Backup::new(&name, BackupSpec { table_ref, settings, deletion_policy: None });
         backup.labels_mut().insert(SCHEDULE.to_owned(), schedule.name_any());
+        backup
+            .annotations_mut()
+            .extend(schedule.spec.retention().map(|it| (RETENTION.to_owned(), it.clone())));
         self.create.push(backup);
     }
 }
@@ -183,7 +191,7 @@ fn verdict(selected: &[String], history: &History<'_>, next: Timestamp) -> Verdi
     }
 }
 
-fn is_available(backup: &Backup) -> bool {
+pub(in crate::backups) fn is_available(backup: &Backup) -> bool {
     backup.phase() == Some(BackupPhase::Available)
 }
 

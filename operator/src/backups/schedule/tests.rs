@@ -1,6 +1,7 @@
 use serde_json::{Value, json};
 
 use super::*;
+use crate::backups::orphans;
 use crate::kinds::{Reason, Table};
 
 /// An hour of the first day of 1970, and seconds after it.
@@ -106,4 +107,22 @@ fn a_damaged_backup_has_its_time_and_does_not_replace_the_last_good_one() {
     assert_eq!(plan(json!({})).delete, [""; 0]);
     assert_eq!(plan(json!({"successfulBackupsHistoryLimit": 2})).delete, ["3", "1"]);
     assert_eq!(plan(json!({})).verdict.reason, Reason::BackupDamaged);
+}
+
+#[test]
+fn backups_carry_their_retention_and_expire_without_their_schedule() {
+    let schedule = hourly(json!({"template": {"retention": "6h"}}));
+    let mut all = backups(&["AVAILABLE", "AVAILABLE", "AVAILABLE", "FAILED"]);
+    let first = plan(&schedule, &tables(), &all, at(5, 0));
+    assert_eq!(first.annotate.len(), 4);
+    for backup in &mut all {
+        Arc::make_mut(backup).annotations_mut().clone_from(first.create[0].annotations());
+    }
+    assert_eq!(plan(&schedule, &tables(), &all, at(5, 0)).annotate, [""; 0]);
+    let expired = |schedules: &[Arc<BackupSchedule>], hour| -> Vec<_> {
+        orphans::expired(schedules, &all, at(hour, 0)).iter().map(|it| it.name_any()).collect()
+    };
+    assert_eq!(expired(&[], 7), ["1"]);
+    assert_eq!(expired(&[], 1_000), ["1", "2"]);
+    assert_eq!(expired(&[Arc::new(schedule)], 1_000), [""; 0]);
 }
