@@ -171,6 +171,11 @@ spec:
                 maxLength: 64
                 minLength: 1
                 type: string
+              verify:
+                description: >-
+                  If true, each new Backup is read back from its store before it is Ready. That
+                  reads the whole archive of its table.
+                type: boolean
             required:
             - schedule
             type: object
@@ -236,6 +241,10 @@ spec:
                 type: string
               lastSuccessfulTime:
                 description: When the newest of its available backups was taken.
+                format: date-time
+                type: string
+              lastVerifiedTime:
+                description: When one of its backups last passed a verification.
                 format: date-time
                 type: string
               nextScheduleTime:

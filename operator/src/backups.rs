@@ -25,6 +25,7 @@ mod default_store;
 mod orphans;
 mod schedule;
 mod store;
+mod verify;
 
 pub(crate) use backup::{FINAL, generated_name};
 pub(crate) use schedule::SCHEDULE;
@@ -40,6 +41,7 @@ struct Reconciler {
     databases: Databases,
     tables: Store<Table>,
     backups: Store<Backup>,
+    checks: verify::Checks,
 }
 
 /// Reconciles the objects of a namespace, or of all, until the process stops.
@@ -67,8 +69,13 @@ pub(crate) async fn run(
     context.metrics.count(backups.clone(), |it| it.status.as_ref().map(|it| &it.conditions));
     context.metrics.count(schedules.clone(), |it| it.status.as_ref().map(|it| &it.conditions));
     let databases = Databases { context: Arc::clone(context), pools, feature: Feature::BACKUPS };
-    let reconciler =
-        Arc::new(Reconciler { context: Arc::clone(context), databases, tables, backups });
+    let reconciler = Arc::new(Reconciler {
+        context: Arc::clone(context),
+        databases,
+        tables,
+        backups,
+        checks: verify::Checks::default(),
+    });
     let providing = async {
         tokio::select! {
             () = default_store::keep(&reconciler, stores.clone()) => {}

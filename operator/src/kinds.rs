@@ -27,6 +27,7 @@ pub use access_key::{
 };
 pub use backup::{
     Backup, BackupDeletionPolicy, BackupObjectStatus, BackupPhase, BackupSettings, BackupSpec,
+    Verification,
 };
 pub use backup_schedule::{
     BackupSchedule, BackupScheduleSpec, BackupScheduleStatus, ConcurrencyPolicy,

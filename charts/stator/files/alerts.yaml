@@ -29,7 +29,7 @@ groups:
     # To move data may take long, and tables of suspended nodes wait because a user wants that.
     expr: >-
       sum by (kind, object_namespace)
-      (stator_operator_objects{condition="Reconciling", reason!~"NodesDraining|Restoring|BackingUp|BackupCreating"}) > 0
+      (stator_operator_objects{condition="Reconciling", reason!~"NodesDraining|Restoring|WaitingForRestore|BackingUp|BackupCreating|Verifying"}) > 0
       unless on (object_namespace) stator_operator_objects{kind="NodePool", reason="Suspended"}
     for: 1h
     labels: {severity: warning}

@@ -18,7 +18,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use self::decide::{Decision, decide, describe, outlives, owner, pruned};
 use super::schedule::SCHEDULE;
-use super::{AT_ONCE, Reconciler};
+use super::{AT_ONCE, Reconciler, verify};
 use crate::clusters::Cluster;
 use crate::context::{MANAGER, RESYNC, is_paused, requeue, requeue_for};
 use crate::error::Error;
@@ -83,11 +83,16 @@ impl Reconciler {
             return Ok(Action::await_change());
         }
         let cluster = self.databases.cluster(&namespace).await?;
-        let verdict = match (status.failure.clone(), &cluster) {
+        let mut verdict = match (status.failure.clone(), &cluster) {
             (Some(failure), _) => Verdict::stalled(Reason::BackupFailed, failure),
             (None, Err(verdict)) => verdict.clone(),
             (None, Ok(it)) => self.follow(object, &it.client, &mut status).await.or_else(failed)?,
         };
+        if let (Reason::BackupAvailable, Ok(cluster)) = (verdict.reason, &cluster) {
+            let waits = self.checks.advance(object, cluster, &mut status).await;
+            let waits = waits.or_else(|error| failed(error).map(Some))?;
+            verdict = waits.or(verify::damage(&mut status)).unwrap_or(verdict);
+        }
         let given_up = status.backup_id.clone().filter(|_| status.failure.is_some());
         let expiry = status.backup_expiry_date_time.clone();
         self.report_backup(object, &verdict, status).await?;

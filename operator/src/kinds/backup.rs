@@ -114,10 +114,30 @@ pub struct BackupObjectStatus {
     /// The same size, rounded for people.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub size: Option<String>,
+    /// The result of the last verification.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verification: Option<Verification>,
     /// How the object is: Ready, if the backup can be restored, Reconciling and Stalled.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
+}
+
+/// What was found when a backup was read back.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Verification {
+    /// The value of the annotation `stator.dev/verify` that asked for it.
+    pub request: String,
+    /// When it ended.
+    pub completion_time: Time,
+    /// How many objects were read.
+    pub objects: i64,
+    /// Their bytes.
+    pub bytes: i64,
+    /// Why the backup cannot be restored; absent if it can.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub problem: Option<String>,
 }
 
 /// How far a backup is.

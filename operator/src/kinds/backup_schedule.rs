@@ -47,6 +47,9 @@ pub struct BackupScheduleSpec {
     /// If true, no Backups are created or deleted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub suspend: Option<bool>,
+    /// If true, each new Backup is read back from its store before it is Ready. That reads the whole archive of its table.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verify: Option<bool>,
     /// How many available Backups of each table are kept. If absent, 7, or all within `template.retention` if that is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000))]
@@ -102,6 +105,9 @@ pub struct BackupScheduleStatus {
     /// When the newest of its available backups was taken.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_successful_time: Option<Time>,
+    /// When one of its backups last passed a verification.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_verified_time: Option<Time>,
     /// How the object is: Ready, Reconciling and Stalled.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]

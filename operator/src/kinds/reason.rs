@@ -65,6 +65,8 @@ pub enum Reason {
     BackupAvailable,
     /// The backup is being made.
     BackupCreating,
+    /// The backup is being read back.
+    Verifying,
     /// The backup will never be available.
     BackupFailed,
     /// A backup of this name exists already.

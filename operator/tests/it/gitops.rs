@@ -57,6 +57,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::ReplicasChanging
         | Reason::ReplicaUnreachable
         | Reason::WaitingForRestore
+        | Reason::Verifying
         | Reason::Failing => (Phase::Reconciling, WAIT),
         Reason::InvalidSpec
         | Reason::KeyExpired

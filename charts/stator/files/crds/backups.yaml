@@ -195,6 +195,33 @@ spec:
               tableName:
                 description: The name of its table.
                 type: string
+              verification:
+                description: The result of the last verification.
+                properties:
+                  bytes:
+                    description: Their bytes.
+                    format: int64
+                    type: integer
+                  completionTime:
+                    description: When it ended.
+                    format: date-time
+                    type: string
+                  objects:
+                    description: How many objects were read.
+                    format: int64
+                    type: integer
+                  problem:
+                    description: Why the backup cannot be restored; absent if it can.
+                    type: string
+                  request:
+                    description: The value of the annotation `stator.dev/verify` that asked for it.
+                    type: string
+                required:
+                - bytes
+                - completionTime
+                - objects
+                - request
+                type: object
             type: object
         required:
         - spec

@@ -11,6 +11,7 @@ use kube::core::Selector;
 use super::{RETENTION, SCHEDULE};
 use crate::backups::cron::Cron;
 use crate::backups::generated_name;
+use crate::backups::verify::{self, VERIFY};
 use crate::context::is_paused;
 use crate::kinds::{
     Backup, BackupPhase, BackupSchedule, BackupScheduleSpec, BackupScheduleStatus, BackupSettings,
@@ -47,6 +48,8 @@ pub(super) fn plan(
     let (spec, history) = (&schedule.spec, history(schedule, backups));
     let mut status = schedule.status.clone().unwrap_or_default();
     let available = history.values().flatten().filter(|it| is_available(it));
+    let verified = available.clone().filter_map(|it| it.status.as_ref()?.verification.as_ref());
+    status.last_verified_time = verified.map(|it| it.completion_time.clone()).max();
     status.last_successful_time = available.filter_map(|it| it.creation_timestamp()).max();
     status.next_schedule_time = None;
     let (create, annotate, delete, skipped) = Default::default();
@@ -122,6 +125,9 @@ impl Plan {
         backup
             .annotations_mut()
             .extend(schedule.spec.retention().map(|it| (RETENTION.to_owned(), it.clone())));
+        if schedule.spec.verify == Some(true) {
+            backup.annotations_mut().insert(VERIFY.to_owned(), "true".to_owned());
+        }
         self.create.push(backup);
     }
 }
@@ -159,7 +165,8 @@ fn outdated(spec: &BackupScheduleSpec, backups: &[&Backup], now: Timestamp) -> V
         age.zip(retention).is_some_and(|(age, retention)| age >= retention.into())
     };
     // One that is damaged may be repaired, so it has its time like the others.
-    let is_complete = |it: &Backup| is_available(it) || it.phase() == Some(BackupPhase::Damaged);
+    let is_complete =
+        |it: &Backup| matches!(it.phase(), Some(BackupPhase::Available | BackupPhase::Damaged));
     // IMPORTANT: the newest that is available stays, however old it is.
     let newest = backups.iter().find(|it| is_available(it)).map(|it| it.name_any());
     let older = (0..).zip(backups.iter().filter(|it| is_complete(it))).skip(1);
@@ -172,7 +179,9 @@ fn outdated(spec: &BackupScheduleSpec, backups: &[&Backup], now: Timestamp) -> V
 }
 
 fn verdict(selected: &[String], history: &History<'_>, next: Timestamp) -> Verdict {
-    let last = |table: &String| history.get(&**table)?.iter().find(|it| has_ended(it));
+    let last = |table: &String| {
+        history.get(&**table)?.iter().find(|it| has_ended(it) && !is_unverified(it))
+    };
     let failure = |it: &&Backup| Some((it.name_any(), it.status.as_ref()?.failure.clone()?));
     let is_damaged = |it: &&&Backup| it.phase() == Some(BackupPhase::Damaged);
     if let Some(damaged) = selected.iter().filter_map(last).find(is_damaged) {
@@ -191,8 +200,15 @@ fn verdict(selected: &[String], history: &History<'_>, next: Timestamp) -> Verdi
     }
 }
 
-pub(in crate::backups) fn is_available(backup: &Backup) -> bool {
+/// Whether it waits for its first verification.
+fn is_unverified(backup: &Backup) -> bool {
     backup.phase() == Some(BackupPhase::Available)
+        && verify::requested(backup).is_some()
+        && backup.status.as_ref().is_some_and(|it| it.verification.is_none())
+}
+
+pub(in crate::backups) fn is_available(backup: &Backup) -> bool {
+    backup.phase() == Some(BackupPhase::Available) && !is_unverified(backup)
 }
 
 fn has_ended(backup: &Backup) -> bool {

@@ -126,3 +126,19 @@ fn backups_carry_their_retention_and_expire_without_their_schedule() {
     assert_eq!(expired(&[], 1_000), ["1", "2"]);
     assert_eq!(expired(&[Arc::new(schedule)], 1_000), [""; 0]);
 }
+
+#[test]
+fn a_backup_that_is_to_be_verified_counts_only_once_it_has_passed() {
+    let schedule = hourly(json!({"verify": true, "successfulBackupsHistoryLimit": 1}));
+    let new = plan(&schedule, &tables(), &[], at(2, 0)).create.remove(0);
+    let mut all = backups(&["AVAILABLE", "AVAILABLE"]);
+    Arc::make_mut(&mut all[1]).annotations_mut().clone_from(new.annotations());
+    let before = plan(&schedule, &tables(), &all, at(2, 5));
+    assert_eq!((before.delete.len(), before.status.last_verified_time), (0, None));
+    let passed = json!({"request": "true", "completionTime": at(2, 9), "objects": 1, "bytes": 1});
+    Arc::make_mut(&mut all[1]).status.as_mut().unwrap().verification =
+        serde_json::from_value(passed).unwrap();
+    let after = plan(&schedule, &tables(), &all, at(2, 10));
+    assert_eq!(after.delete, ["1"]);
+    assert_eq!(after.status.last_verified_time.unwrap().0, at(2, 9));
+}
