@@ -342,6 +342,7 @@ pub(crate) fn requeue_for(verdict: &Verdict) -> Action {
         Reason::WaitingForRestore,
         Reason::NotRestored,
         Reason::KeyMissing,
+        Reason::DisksLost,
         Reason::StoreFailing,
         Reason::WaitingForSecret,
         Reason::WaitingForTable,

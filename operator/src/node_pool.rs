@@ -15,6 +15,7 @@ use kube::{Api, ResourceExt};
 use stator_admin::api::Command;
 
 use self::authorities::Authorities;
+use self::observed::Cluster;
 use self::plan::{Plan, PoolAction};
 use crate::context::{Context, MANAGER, Shared, is_paused, requeue_for};
 use crate::error::Error;
@@ -37,6 +38,7 @@ mod observed;
 mod orphans;
 mod other_zones;
 mod plan;
+mod recovery;
 mod region_port;
 mod secrets;
 mod status;
@@ -182,6 +184,8 @@ async fn advance(
         Frame { namespace, pool, identity: &identity, platform: context.platform, has_region_port };
     if let Some(secret) = secrets::disk_keys(pool, namespace, context).await? {
         plan.lack_key(secret);
+    } else {
+        recovery::amend(&mut plan, frame, &observed, &client, &mut notes, context).await?;
     }
     let Plan { sizes, actions, mut verdict } = plan;
     let awaited = region_port::publish(frame, &authorities, level, status, context).await?;
@@ -206,7 +210,8 @@ async fn advance(
     }
     let key = access::key(pool, namespace, context).await?;
     let answers = observed.cluster.is_some();
-    if answers {
+    // Without a majority this would fail, and hide the verdict.
+    if observed.cluster.as_ref().is_some_and(Cluster::reaches_majority) {
         access::allow(key.as_ref(), pool, namespace, &client, &mut notes, context).await?;
     }
     if answers && verdict.phase == Phase::Ready {

@@ -22,6 +22,7 @@ mod clients;
 mod cluster;
 mod encryption;
 mod nodes;
+mod recovery;
 mod regions;
 mod sent;
 mod store;
@@ -35,6 +36,7 @@ pub(crate) use cluster::{
     ADMIN_PORT, AUTHORITY, EGRESS, NODES, authority, budget, egress, identity, network,
 };
 pub(crate) use nodes::{RENEW, certificates, config, stateful_set};
+pub(crate) use recovery::recovery_pod;
 pub(crate) use regions::{REGION_PORT, REGIONS, region_service, remote_egress};
 pub(crate) use sent::Sent;
 pub(crate) use store::{FURTHER_EGRESS, store_egress};

@@ -34,6 +34,13 @@
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
+# After the loss of most disks it runs `stator-node recover` in pods, and reads their output.
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [create]
+- apiGroups: [""]
+  resources: [pods/log]
+  verbs: [get]
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, list, watch, create, patch, delete]

@@ -137,6 +137,8 @@ pub enum Reason {
     DisksHeld,
     /// Too many disks are gone for the cluster to go on.
     DisksLost,
+    /// The loss of most disks is accepted, and the nodes go on with what is left.
+    Recovering,
     /// The disks of the cluster are in other zones than those of the pool.
     DisksElsewhere,
     /// The certificate authority of the cluster is replaced.

@@ -1,4 +1,4 @@
-//! What happens when most disks of a cluster are gone. Another cluster takes its place only if a user accepts the loss.
+//! What happens when all disks of a cluster are gone. Another cluster takes its place only if a user accepts the loss.
 
 use std::fmt::Debug;
 
@@ -9,10 +9,9 @@ use kube::runtime::events::EventType;
 use kube::{Api, Resource, ResourceExt};
 use serde::de::DeserializeOwned;
 use serde_json::json;
-use stator_admin::api::{CatalogRole, Node, NodeState};
 
 use super::claims;
-use super::observed::{Cluster, Observed};
+use super::observed::Observed;
 use crate::context::Context;
 use crate::error::Error;
 use crate::identity::{self, Identity};
@@ -21,8 +20,8 @@ use crate::objects;
 use crate::table::ABANDON;
 
 /// A pool with this annotation starts again without data if the cluster with this id is lost as a whole. The new cluster has another id, so
-/// the annotation holds for one loss.
-const ACCEPTED: &str = "stator.dev/accept-loss";
+/// the annotation holds for one loss. If some disks are left, its value names the nodes that are gone: see [`recovery`](super::recovery).
+pub(super) const ACCEPTED: &str = "stator.dev/accept-loss";
 
 /// Whether a user accepts that all data of this cluster is gone.
 pub(super) fn is_accepted(pool: &NodePool, cluster: &str) -> bool {
@@ -40,39 +39,14 @@ pub(super) fn is_all_lost(identity: &Identity, wanted: usize, observed: &Observe
         && !observed.disks.iter().any(|disk| disk.is_held && is_idle(&disk.node))
 }
 
-/// The verdict if the cluster cannot go on without a user.
+/// The verdict if no disk has data of the cluster.
 pub(super) fn verdict(identity: &Identity, wanted: usize, observed: &Observed) -> Option<Verdict> {
-    let text = if is_all_lost(identity, wanted, observed) {
-        format!(
-            "all disks of this cluster are empty, and no other cluster is formed in its place: bring the disks back, or start \
-             again without any data by the annotation {ACCEPTED}={}",
-            identity.id
-        )
-    } else {
-        let lost = most_lost(observed.cluster.as_ref()?, observed)?;
-        format!(
-            "the disks of these nodes are gone, and the others cannot go on without them: {}. Bring a disk back, or go on with \
-             what is left: docs/operations.md, \"Most disks are gone\"",
-            lost.join(", ")
-        )
-    };
-    Some(Verdict::stalled(Reason::DisksLost, text))
-}
-
-/// The nodes that run with empty disks instead of theirs, if they are too many for the others to go on.
-fn most_lost<'a>(cluster: &'a Cluster, observed: &Observed) -> Option<Vec<&'a str>> {
-    let is_lost = |node: &&Node| {
-        !node.reached && observed.pods.iter().any(|pod| pod.name == node.name && pod.is_blank)
-    };
-    let there = || cluster.nodes.iter().filter(|node| node.state != NodeState::Lost);
-    let lost: Vec<&Node> = there().filter(is_lost).collect();
-    let is_voter = |node: &&Node| node.role == CatalogRole::Voter;
-    let voters = there().filter(is_voter).count();
-    let lost_voters = lost.iter().filter(|node| is_voter(node)).count();
-    let no_catalog = cluster.status.catalog_leader.is_none() && lost_voters * 2 >= voters;
-    let no_partition = cluster.status.partitions.without_leader > 0 && lost.len() > 1;
-    (!lost.is_empty() && (no_catalog || no_partition))
-        .then(|| lost.iter().map(|node| node.name.as_str()).collect())
+    let text = format!(
+        "all disks of this cluster are empty, and no other cluster is formed in its place: bring the disks back, or start again \
+         without any data by the annotation {ACCEPTED}={}",
+        identity.id
+    );
+    is_all_lost(identity, wanted, observed).then(|| Verdict::stalled(Reason::DisksLost, text))
 }
 
 /// Deletes what belongs to a cluster without data. Nodes on new disks form another one.

@@ -4,7 +4,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{self, ContainerStatus, PersistentVolumeClaim, PodCondition};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
-use stator_admin::api::{Id, Membership, Node, Status};
+use stator_admin::api::{CatalogRole, Id, Membership, Node, NodeState, Status};
 use stator_admin_client::{Client, Error};
 use stator_model::NodeId;
 
@@ -96,6 +96,15 @@ impl Cluster {
     /// Asks its nodes.
     pub(super) async fn of(client: &Client) -> Result<Self, Error> {
         Ok(Self { status: client.status().await?, nodes: client.nodes().await?.nodes })
+    }
+
+    /// Whether most voters of the catalog are reached.
+    pub(super) fn reaches_majority(&self) -> bool {
+        let voters = self
+            .nodes
+            .iter()
+            .filter(|it| it.role == CatalogRole::Voter && it.state != NodeState::Lost);
+        voters.clone().filter(|it| it.reached).count() * 2 > voters.count()
     }
 }
 

@@ -25,7 +25,9 @@ mod restart;
 mod size;
 mod storage;
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;
+
+pub(super) use size::set_state;
 
 /// Replicas of each partition, and so the fewest nodes.
 const REPLICAS: usize = 3;

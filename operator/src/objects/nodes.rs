@@ -105,6 +105,29 @@ pub(crate) fn stateful_set(
     region: &str,
 ) -> Object {
     let spec = &frame.pool.spec;
+    let mut claim = json!({
+        "accessModes": ["ReadWriteOnce"],
+        "resources": {"requests": {"storage": disk}},
+    });
+    if let Some(class) = &spec.storage.storage_class_name {
+        merge(&mut claim, json!({"storageClassName": class}));
+    }
+    let fields = json!({"spec": {
+        "replicas": replicas,
+        "serviceName": NODES,
+        "podManagementPolicy": "Parallel",
+        // The operator restarts pods itself, when the cluster can do without one.
+        "updateStrategy": {"type": "OnDelete"},
+        "selector": {"matchLabels": selector(Some(set))},
+        "template": pod_template(frame, set, image, region),
+        "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}],
+    }});
+    Object::owned::<StatefulSet>(frame, &set.name, fields)
+}
+
+/// The pod of a node, without its disk.
+pub(super) fn pod_template(frame: Frame<'_>, set: &Set, image: &str, region: &str) -> Value {
+    let spec = &frame.pool.spec;
     let mut pod_labels = selector(Some(set));
     pod_labels.insert(format!("{GROUP}/pool"), json!(frame.pool.name_any()));
     // Only nodes that start need to know that the cluster is formed: no node restarts because of that.
@@ -155,27 +178,7 @@ pub(crate) fn stateful_set(
     let mut metadata = template.metadata.map_or_else(|| json!({}), |metadata| json!(metadata));
     let ours = json!({"labels": pod_labels, "annotations": {"stator.dev/config": config}});
     merge(&mut metadata, ours);
-    let mut claim = json!({
-        "accessModes": ["ReadWriteOnce"],
-        "resources": {"requests": {"storage": disk}},
-    });
-    if let Some(class) = &spec.storage.storage_class_name {
-        merge(&mut claim, json!({"storageClassName": class}));
-    }
-    let fields = json!({"spec": {
-        "replicas": replicas,
-        "serviceName": NODES,
-        "podManagementPolicy": "Parallel",
-        // The operator restarts pods itself, when the cluster can do without one.
-        "updateStrategy": {"type": "OnDelete"},
-        "selector": {"matchLabels": selector(Some(set))},
-        "template": {
-            "metadata": metadata,
-            "spec": pod,
-        },
-        "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}],
-    }});
-    Object::owned::<StatefulSet>(frame, &set.name, fields)
+    json!({"metadata": metadata, "spec": pod})
 }
 
 fn volumes(frame: Frame<'_>, set: &Set) -> Vec<Value> {

@@ -58,6 +58,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::ReplicaUnreachable
         | Reason::WaitingForRestore
         | Reason::Verifying
+        | Reason::Recovering
         | Reason::Failing => (Phase::Reconciling, WAIT),
         Reason::InvalidSpec
         | Reason::KeyExpired

@@ -201,18 +201,22 @@ pub(crate) async fn digest(namespace: &Namespace, table: &str) -> String {
     found.printed
 }
 
-/// Waits until an object has this reason, with a message that contains this text.
+/// Waits until an object has this reason, with a message that contains this text. Returns the message.
 pub(crate) async fn until_says(
     namespace: &Namespace,
     (kind, name): (&str, &str),
     reason: &str,
     text: &str,
-) {
+) -> String {
     let says = |object: Option<&DynamicObject>| {
         readiness(object)
             .is_some_and(|it| it["reason"] == reason && it["message"].to_string().contains(text))
     };
-    namespace.until(namespace.ours(kind), &format!("{kind} {name}: {reason}"), name, says).await;
+    let found = namespace
+        .until(namespace.ours(kind), &format!("{kind} {name}: {reason}"), name, says)
+        .await;
+    let message = readiness(found.as_ref()).and_then(|it| it["message"].as_str());
+    message.expect("it has one").to_owned()
 }
 
 /// Waits until the condition BackupsHealthy of `notes` has this reason.

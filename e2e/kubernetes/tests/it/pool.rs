@@ -85,16 +85,22 @@ pub(crate) async fn annotate(namespace: &Namespace, name: &str, value: &str) {
 
 /// Has all nodes lose their disks together: their claims go, whatever holds them, and so do their pods.
 pub(crate) async fn lose_all_disks(namespace: &Namespace) {
+    lose_disks(namespace, &nodes(namespace).await).await;
+}
+
+/// The same for some nodes.
+pub(crate) async fn lose_disks(namespace: &Namespace, nodes: &[Pod]) {
     let claims: Api<PersistentVolumeClaim> = namespace.api();
-    let all = ListParams::default();
-    let found = claims.list(&all).await.expect("claims can be listed");
-    claims.delete_collection(&DeleteParams::default(), &all).await.expect("claims can be deleted");
-    for node in nodes(namespace).await {
-        kill(namespace, &node).await;
+    let names: Vec<_> = nodes.iter().map(|node| format!("data-{}", node.name_any())).collect();
+    for name in &names {
+        claims.delete(name, &DeleteParams::default()).await.expect("a claim can be deleted");
+    }
+    for node in nodes {
+        kill(namespace, node).await;
     }
     let free = Patch::Merge(json!({"metadata": {"finalizers": null}}));
-    for claim in found {
-        let freed = claims.patch(&claim.name_any(), &PatchParams::default(), &free).await;
+    for name in &names {
+        let freed = claims.patch(name, &PatchParams::default(), &free).await;
         freed.expect("a claim can be changed");
     }
 }

@@ -162,6 +162,7 @@ impl<'a> Plan<'a> {
 
     fn text(&self) -> String {
         let (catalog, end) = (self.survivor.catalog(), self.survivor.end());
+        // The operator reads this line.
         let mut lines =
             vec![format!("{}: its catalog ends at {end}", name_of(catalog, self.survivor.node()))];
         let kept = self.kept();

@@ -160,7 +160,7 @@ fn leave(
     wait(format!("leaving: {}; replicas that have to move: {replicas}", names.join(", ")))
 }
 
-pub(super) fn set_state(node: &Node, state: NodeState) -> PoolAction {
+pub(in crate::node_pool) fn set_state(node: &Node, state: NodeState) -> PoolAction {
     let command = SetState { node: node.id, generation: node.generation, state };
     PoolAction::Command { node: node.name.clone(), command: Command::SetState(command) }
 }

@@ -80,7 +80,7 @@ fn pod(name: &str) -> observed::Pod {
 }
 
 /// A cluster of so many nodes without any problem.
-fn well(replicas: i32) -> Observed {
+pub(in crate::node_pool) fn well(replicas: i32) -> Observed {
     let sets = sets(replicas);
     let names = layout::nodes(&sets);
     let status = Status {
@@ -111,12 +111,12 @@ fn well(replicas: i32) -> Observed {
 }
 
 impl Observed {
-    fn node(&mut self, name: &str) -> &mut Node {
+    pub(in crate::node_pool) fn node(&mut self, name: &str) -> &mut Node {
         let nodes = &mut self.cluster.as_mut().expect("there is a cluster").nodes;
         nodes.iter_mut().find(|node| node.name == name).expect("there is such a node")
     }
 
-    fn pod(&mut self, name: &str) -> &mut observed::Pod {
+    pub(in crate::node_pool) fn pod(&mut self, name: &str) -> &mut observed::Pod {
         self.pods.iter_mut().find(|pod| pod.name == name).expect("there is such a pod")
     }
 }

@@ -4,11 +4,13 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use kube::runtime::wait::conditions::is_deleted;
+use serde_json::json;
 
 use crate::app::App;
+use crate::backups::{apply, digest, until_says};
 use crate::claims::claims;
-use crate::namespace::{in_namespace, is_ready, readiness};
-use crate::pool;
+use crate::namespace::{Namespace, in_namespace, is_ready, readiness, table};
+use crate::{operator, pool};
 
 #[tokio::test]
 async fn no_cluster_takes_the_place_of_one_whose_disks_are_gone() {
@@ -43,6 +45,44 @@ async fn no_cluster_takes_the_place_of_one_whose_disks_are_gone() {
         App::start(namespace, "notes", "100").await.succeeds("an application works").await;
     })
     .await;
+}
+
+#[tokio::test]
+async fn the_last_of_three_nodes_goes_on_once_the_loss_is_accepted() {
+    in_namespace("e2e-majority", async |namespace| goes_on_without_two(namespace, 3).await).await;
+}
+
+#[tokio::test]
+async fn the_last_two_of_four_nodes_go_on_with_the_partitions_that_each_has() {
+    in_namespace("e2e-survivors", async |namespace| goes_on_without_two(namespace, 4).await).await;
+}
+
+/// Loses the zones b and c, which have one node each.
+async fn goes_on_without_two(namespace: &Namespace, nodes: usize) {
+    let (mut pool, mut notes) = (pool::with_disks_of(""), table("notes"));
+    pool["spec"]["replicas"] = json!(nodes);
+    pool["spec"]["storage"] = json!({"size": "1Gi"});
+    notes["spec"]["partitioning"] = json!({"minPartitions": 4});
+    apply(namespace, &[pool]).await;
+    namespace.until_ready("NodePool", "default").await;
+    apply(namespace, &[notes]).await;
+    namespace.until_ready("Table", "notes").await;
+    App::start(namespace, "notes", "200").await.succeeds("an application works").await;
+    let items = digest(namespace, "notes").await;
+
+    pool::annotate(namespace, "stator.dev/accept-loss", "n1,n2").await;
+    pool::lose_disks(namespace, &pool::nodes(namespace).await[nodes - 2..]).await;
+    let message =
+        until_says(namespace, ("NodePool", "default"), "DisksLost", "changing the annotation")
+            .await;
+    let (_, lost) = message.rsplit_once('=').expect("it names the value");
+    pool::annotate(namespace, "stator.dev/accept-loss", lost).await;
+    until_says(namespace, ("NodePool", "default"), "Recovering", "all nodes stop").await;
+    operator::restart(namespace).await;
+    namespace.until_ready("NodePool", "default").await;
+    assert_eq!(pool::nodes(namespace).await.len(), nodes);
+    assert_eq!(digest(namespace, "notes").await, items);
+    App::start(namespace, "notes", "stop").await.succeeds("it takes writes").await;
 }
 
 #[tokio::test]
