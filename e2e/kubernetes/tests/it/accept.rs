@@ -4,6 +4,7 @@
 mod archive;
 mod certificates;
 mod disks;
+mod drill;
 mod hosts;
 mod lost_disks;
 mod many_tables;
