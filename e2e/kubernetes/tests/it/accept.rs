@@ -2,6 +2,7 @@
 //! them all. Some need hosts that are containers, as those of `make cluster` are.
 
 mod archive;
+mod bad_day;
 mod certificates;
 mod disks;
 mod drill;

@@ -160,14 +160,14 @@ pub(crate) fn notes() -> Value {
     notes
 }
 
-fn restored(name: &str, from: &Value) -> Value {
+pub(crate) fn restored(name: &str, from: &Value) -> Value {
     let mut table = table(name);
     table["spec"]["restoreFrom"] = from.clone();
     table["spec"]["deletionPolicy"] = json!("BackupThenDelete");
     table
 }
 
-fn object(kind: &str, name: &str, spec: Value) -> Value {
+pub(crate) fn object(kind: &str, name: &str, spec: Value) -> Value {
     json!({"apiVersion": "stator.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec})
 }
 

@@ -36,13 +36,28 @@ impl Bucket {
         // Nothing else reads them, and a full pipe would stop it.
         std::thread::spawn(move || lines.for_each(drop));
 
-        let (address, mut answer) = (&bucket.address, String::new());
+        bucket.request("PUT /backups", "");
+        bucket
+    }
+
+    /// Overwrites the objects that hold the items of all bases. Their names stay.
+    pub(crate) fn damage_items(&self) {
+        let listed = self.request("GET /backups?list-type=2", "");
+        let names = listed.split("<Key>").filter_map(|it| Some(it.split_once("</Key>")?.0));
+        for name in names.filter(|name| name.contains("/parts/")) {
+            self.request(&format!("PUT /backups/{name}"), "damaged");
+        }
+    }
+
+    fn request(&self, request: &str, body: &str) -> String {
+        let (address, length, mut answer) = (&self.address, body.len(), String::new());
         let mut stream = TcpStream::connect(address).expect("it listens");
-        write!(stream, "PUT /backups HTTP/1.0\r\nHost: {address}\r\nContent-Length: 0\r\n\r\n")
-            .expect("it reads");
+        // It checks no signature, but takes a request without one for that of a stranger.
+        let key = "AWS4-HMAC-SHA256 Credential=testing/20260101/us-east-1/s3/aws4_request, SignedHeaders=host, Signature=0";
+        write!(stream, "{request} HTTP/1.0\r\nHost: {address}\r\nAuthorization: {key}\r\nContent-Length: {length}\r\n\r\n{body}").expect("it reads");
         stream.read_to_string(&mut answer).expect("it answers");
         assert!(answer.contains(" 200 OK"), "{answer}");
-        bucket
+        answer
     }
 
     /// The ObjectStore `default`. It needs the Secrets of [`put_secrets`].

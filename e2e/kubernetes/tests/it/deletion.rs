@@ -14,7 +14,7 @@ use crate::namespace::{in_namespace, readiness, table};
 use crate::pool;
 
 /// Whether the API server refuses to delete an object, for the sake of the table `notes`.
-async fn is_kept<K>(api: Api<K>, name: &str)
+pub(crate) async fn is_kept<K>(api: Api<K>, name: &str)
 where
     K: Clone + DeserializeOwned + Debug + Resource,
 {
