@@ -1,6 +1,6 @@
 //! The clusters whose nodes answer, at most one for each namespace. The controller of pools finds them, that of tables uses them.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -24,7 +24,15 @@ pub(crate) struct Clusters(Mutex<HashMap<String, Option<Arc<Cluster>>>>);
 /// A cluster whose nodes answer.
 pub(crate) struct Cluster {
     pub(crate) client: Client,
-    tables: tokio::sync::Mutex<Option<(Instant, Arc<Vec<Table>>)>>,
+    tables: tokio::sync::Mutex<Option<TableList>>,
+}
+
+/// The tables as the nodes listed them.
+struct TableList {
+    at: Instant,
+    tables: Arc<Vec<Table>>,
+    /// The names of those that the operator has declared since.
+    declared: HashSet<String>,
 }
 
 /// Something that nodes have from a feature level on.
@@ -67,6 +75,15 @@ impl Clusters {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).contains_key(namespace)
     }
 
+    /// Has the next look at this table ask the nodes. By an earlier list its object would be Ready before the change has begun.
+    pub(crate) async fn note_declared(&self, namespace: &str, table: &str) {
+        if let Some(cluster) = self.get(namespace)
+            && let Some(list) = &mut *cluster.tables.lock().await
+        {
+            list.declared.insert(table.to_owned());
+        }
+    }
+
     /// Sets the client for the cluster of this namespace; `None` if no node answers.
     pub(crate) fn set(&self, namespace: &str, client: Option<Client>) {
         let tables = tokio::sync::Mutex::default();
@@ -82,20 +99,39 @@ impl Cluster {
         Ok(feature.missing_at(self.client.status().await?.feature_level))
     }
 
-    /// The table of this name as it is, or was a second ago.
+    /// The table of this name as it is, or was a second ago; never as it was before it was declared.
     pub(crate) async fn table(&self, name: &str) -> Result<Option<Table>, Error> {
+        self.tables.lock().await.take_if(|list| list.declared.contains(name));
         Ok(self.tables().await?.iter().find(|table| table.name == name).cloned())
     }
 
     /// All tables as they are, or were a second ago.
     pub(crate) async fn tables(&self) -> Result<Arc<Vec<Table>>, Error> {
         let mut seen = self.tables.lock().await;
-        let fresh = seen.as_ref().filter(|(at, _)| at.elapsed() < LIST_TIME);
-        if let Some((_, tables)) = fresh {
-            return Ok(Arc::clone(tables));
+        if let Some(list) = seen.as_ref().filter(|list| list.at.elapsed() < LIST_TIME) {
+            return Ok(Arc::clone(&list.tables));
         }
         let tables = Arc::new(self.client.tables().await?.tables);
-        *seen = Some((Instant::now(), Arc::clone(&tables)));
-        Ok(tables)
+        let list = TableList { at: Instant::now(), tables, declared: HashSet::new() };
+        Ok(Arc::clone(&seen.insert(list).tables))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_list_does_not_answer_for_a_table_that_was_declared_since() {
+        let clusters = Clusters::default();
+        let client = Client { nodes: Vec::new(), tls: None, connect_time: CONNECT_TIME };
+        clusters.set("shop", Some(client));
+        let (cluster, at) = (clusters.get("shop").unwrap(), Instant::now() + LIST_TIME * 3600);
+        let (tables, declared) = Default::default();
+        *cluster.tables.lock().await = Some(TableList { at, tables, declared });
+        assert!(cluster.table("orders").await.is_ok());
+        clusters.note_declared("shop", "orders").await;
+        assert!(cluster.table("notes").await.is_ok());
+        assert!(cluster.table("orders").await.is_err(), "it asks the nodes, and there are none");
     }
 }

@@ -251,6 +251,7 @@ impl Reconciler {
                 if let Some(refusal) = self.send(table, (&name, *declaration), &cluster).await? {
                     return Ok(refusal);
                 }
+                self.context.clusters.note_declared(namespace, &name).await;
                 status.accepted_generation = table.metadata.generation;
                 // It was of a table that is gone.
                 status.restore_summary.take_if(|_| there.is_none());

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::fmt::Write as _;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::{join, join_all};
 use stator_admin::TableSpec;
@@ -12,6 +13,7 @@ use stator_catalog::{
     PartitionDescription, REPLICAS,
 };
 use stator_coordinator::operators::backups;
+use stator_coordinator::tables::catch_up;
 use stator_coordinator::{Known, Leaders as _, held, leader_of, loads, splits};
 use stator_model::{NodeId, PartitionId, TableDescription, TableOwner, TableStatus};
 
@@ -22,6 +24,8 @@ use crate::node::Node;
 const PAGE: usize = 1_000;
 /// Tables in an answer, at most: for each, other nodes may have to be asked.
 const TABLES: usize = 100;
+/// How long a list of tables waits for the latest changes of the catalog.
+const CATCH_UP_TIME: Duration = Duration::from_secs(1);
 
 impl Node {
     /// How the cluster is in a few numbers; `None` until the catalog is known here.
@@ -97,9 +101,11 @@ impl Node {
 
     /// The tables whose names follow this text, up to a hundred; `None` until the catalog is known here.
     pub(crate) async fn tables(&self, after: &str) -> Option<Tables> {
+        self.picture.load().catalog.meta()?;
+        // Another node may just have changed one. Without a leader the tables are shown as they are here.
+        catch_up(self, clock::running() + CATCH_UP_TIME).await;
         let (page, more) = {
             let picture = self.picture.load();
-            picture.catalog.meta()?;
             let mut rest = picture.catalog.tables_after(after);
             let page: Vec<_> = rest.by_ref().take(TABLES).cloned().collect();
             (page, rest.next().is_some())
