@@ -44,6 +44,13 @@ spec:
           spec:
             description: The nodes of a cluster, and where they run.
             properties:
+              account:
+                description: |-
+                  The AWS account of the database, so that policies from AWS match; "000000000000" if absent. ARNs with that one always match, too. A
+                  change restarts the nodes.
+                maxLength: 12
+                pattern: ^[0-9]{12}$
+                type: string
               audit:
                 description: >-
                   Which requests about items the audit log has, beside all about tables. A change

@@ -719,7 +719,9 @@ spec:
                 format: int64
                 type: integer
               conditions:
-                description: "How the object is: Ready, Reconciling and Stalled; with autoScaling also ScalingActive, with point-in-time recovery BackupsHealthy."
+                description: |-
+                  How the object is: Ready, Reconciling and Stalled; with autoScaling also ScalingActive, with point-in-time recovery BackupsHealthy.
+                  PolicyWarning is there while a part of its policies can never match.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API

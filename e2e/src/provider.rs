@@ -19,7 +19,8 @@ pub const ROLE: &str = "arn:aws:iam::000000000000:role/shop";
 pub const ROLE_ID: &str = "the-role-of-the-shop";
 /// The subject that it trusts.
 pub const SUBJECT: &str = "system:serviceaccount:shop:web";
-const ISSUER: &str = "https://kubernetes.default.svc";
+/// The issuer of its tokens.
+pub const ISSUER: &str = "https://kubernetes.default.svc";
 const AUDIENCE: &str = "dynamodb.shop.svc";
 
 /// See the module.

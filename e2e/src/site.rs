@@ -241,8 +241,18 @@ impl Site {
     /// # Panics
     /// If there is one.
     pub fn assert_quiet(&self) {
+        self.assert_quiet_except(&[]);
+    }
+
+    /// The same, except for lines with one of these texts.
+    ///
+    /// # Panics
+    /// If there is another.
+    pub fn assert_quiet_except(&self, texts: &[&str]) {
         let log = self.log();
-        let loud: Vec<&str> = log.lines().filter(|line| is_loud(line)).collect();
+        let is_expected = |line: &str| texts.iter().any(|text| line.contains(text));
+        let loud: Vec<&str> =
+            log.lines().filter(|line| is_loud(line) && !is_expected(line)).collect();
         assert!(loud.is_empty(), "unexpected in the log:\n{}", loud.join("\n"));
     }
 

@@ -3,6 +3,7 @@
 //! It keeps no state. The Secret has the key of now, and the nodes have the older ones, each with its end.
 
 mod grant;
+mod revocation;
 mod role;
 mod secret;
 
@@ -21,6 +22,7 @@ use kube::runtime::{Controller, watcher};
 use kube::{Api, ResourceExt};
 use stator_admin::api;
 use stator_admin_client::Client;
+use stator_policy::DEFAULT_ACCOUNT;
 use tokio::sync::watch;
 
 use crate::clusters::Feature;
@@ -29,6 +31,7 @@ use crate::databases::{Databases, api, until_known, watched};
 use crate::error::Error;
 use crate::kinds::{AccessKey, AccessKeyStatus, NodePool, Phase, Reason, Verdict};
 use crate::objects::Settings;
+use crate::policy_warnings;
 use crate::process::until;
 use crate::table::{failed, pool_of};
 
@@ -38,8 +41,6 @@ const FINALIZER: &str = "stator.dev/access-key";
 const PREFIX: &str = "STKEY";
 /// Objects that are reconciled at the same time.
 const AT_ONCE: u16 = 8;
-/// The account that ARNs name.
-const ACCOUNT: &str = "000000000000";
 
 /// One object, and what it is reconciled with.
 struct Work<'a> {
@@ -47,6 +48,7 @@ struct Work<'a> {
     context: &'a Context,
     cluster: &'a Client,
     settings: Settings<'a>,
+    account: &'a str,
     /// What it says of all its keys.
     grant: api::Grant,
     /// Its keys that the nodes have.
@@ -118,11 +120,19 @@ async fn apply(object: &AccessKey, databases: &Databases) -> Result<Action, Erro
     };
     let verdict = done.as_ref().map_or_else(Error::verdict, |(verdict, _)| verdict.clone());
     status.observed_generation = object.metadata.generation;
-    status.conditions =
-        verdict.conditions(&before.conditions, object.metadata.generation, Timestamp::now());
+    let others = [policy_warnings::find(&status.conditions), revocation::find(&status.conditions)];
+    let own = verdict.conditions(&before.conditions, object.metadata.generation, Timestamp::now());
+    status.conditions = own.into_iter().chain(others.into_iter().flatten().cloned()).collect();
     if status != before {
         databases.context.write_status(object, MANAGER, &status).await?;
         databases.context.announce(object, &verdict, &before.conditions).await;
+        policy_warnings::announce(
+            &databases.context,
+            object,
+            &before.conditions,
+            &status.conditions,
+        )
+        .await;
     }
     let left =
         |moment| Duration::try_from(Timestamp::now().duration_until(moment)).unwrap_or_default();
@@ -157,6 +167,11 @@ async fn declare(
             }
             (Err(verdict), _) => return Ok((verdict, None)),
         };
+    if grant.assumers.is_some()
+        && let Some(waits) = cluster.lacks(Feature::AWS_POLICIES).await?
+    {
+        return Ok((waits, None));
+    }
     let known = keys_of(object, &cluster.client).await?;
     let end = object.spec.expires_at.as_ref().map(|it| it.0);
     if end.is_some_and(|end| end <= now) {
@@ -172,11 +187,10 @@ async fn declare(
     }
     let endpoint = pool.status.as_ref().and_then(|it| it.endpoint.as_deref()).unwrap_or_default();
     let settings = Settings { endpoint, region: pool.region(&context.region) };
-    let work = Work { object, context, cluster: &cluster.client, settings, grant, known, now };
-    let (verdict, next) = match &object.spec.service_accounts {
-        Some(accounts) => work.role(accounts, status).await?,
-        None => work.secret(status).await?,
-    };
+    let account = pool.spec.account.as_deref().unwrap_or(DEFAULT_ACCOUNT);
+    let work =
+        Work { object, context, cluster: &cluster.client, settings, account, grant, known, now };
+    let (verdict, next) = work.run(status).await?;
     Ok((verdict, next.into_iter().chain(end).min()))
 }
 
@@ -238,6 +252,26 @@ async fn delete(
 }
 
 impl Work<'_> {
+    /// Has the nodes accept the key or the role, and takes over what they then say of it.
+    async fn run(&self, status: &mut AccessKeyStatus) -> Result<Outcome, Error> {
+        let outcome = match self.object.spec.service_accounts.is_some() || self.grant.is_role() {
+            true => self.role(status).await?,
+            false => self.secret(status).await?,
+        };
+        let keys = keys_of(self.object, self.cluster).await?;
+        // They all have the same policy.
+        let warnings = keys.first().map(|key| &*key.warnings).unwrap_or_default();
+        policy_warnings::set(&mut status.conditions, warnings, self.object.metadata.generation);
+        let left: Vec<&str> = keys.iter().map(|key| &*key.id).collect();
+        self.report_revocation(&left, &mut status.conditions).await;
+        Ok(outcome)
+    }
+
+    /// That of its user or role.
+    fn arn(&self, kind: &str) -> String {
+        format!("arn:aws:iam::{}:{kind}/{}", self.account, self.object.name_any())
+    }
+
     /// The verdict if the Secret or the ConfigMap to write is there, and is not this object's.
     fn taken(&self, kind: &str, there: Option<&impl ResourceExt>) -> Option<Outcome> {
         let is_own = |it: &&_| {

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use stator_admin::api::POLICIES_LEVEL;
-use stator_admin::api::{ARCHIVE_LEVEL, REGIONS_LEVEL, RELEASE_LEVEL, Table};
+use stator_admin::api::{ARCHIVE_LEVEL, AWS_POLICIES_LEVEL, REGIONS_LEVEL, RELEASE_LEVEL, Table};
 use stator_admin_client::{Client, Error, Tls};
 use tokio::time::Instant;
 
@@ -48,6 +48,8 @@ impl Feature {
         Self { name: "verified backups and restores of clusters", level: RELEASE_LEVEL };
     pub(crate) const POLICIES: Self =
         Self { name: "access keys, clientTls and audit", level: POLICIES_LEVEL };
+    pub(crate) const AWS_POLICIES: Self =
+        Self { name: "account and assumableBy", level: AWS_POLICIES_LEVEL };
     pub(crate) const REGIONS: Self = Self { name: "global tables", level: REGIONS_LEVEL };
 
     /// What objects wait for, if nodes at the level `now` lack it.

@@ -23,7 +23,7 @@ mod security;
 mod table;
 
 pub use access_key::{
-    AccessKey, AccessKeySpec, AccessKeyStatus, KeyPolicy, Rotation, ServiceAccountName,
+    AccessKey, AccessKeySpec, AccessKeyStatus, AssumableBy, KeyPolicy, Rotation, ServiceAccountName,
 };
 pub use backup::{
     Backup, BackupDeletionPolicy, BackupObjectStatus, BackupPhase, BackupSettings, BackupSpec,

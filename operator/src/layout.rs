@@ -75,6 +75,7 @@ pub(crate) mod tests {
             hold_feature_level: None,
             throughput: None,
             region: None,
+            account: None,
             region_service: None,
             client_tls: None,
             client_service: None,

@@ -36,6 +36,7 @@ mod mirrors;
 mod node_pool;
 mod objects;
 mod obstacles;
+mod policy_warnings;
 pub mod process;
 mod quantity;
 mod regions;

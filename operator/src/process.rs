@@ -293,6 +293,7 @@ fn pool_defaults(path: Option<&Path>) -> Result<NodePoolSpec, StartError> {
             hold_feature_level: None,
             throughput: None,
             region: None,
+            account: None,
             region_service: None,
             client_tls: None,
             client_service: None,

@@ -24,6 +24,7 @@ use crate::clusters::{Cluster, Feature};
 use crate::context::{MANAGER, Shared, is_paused, requeue, requeue_for};
 use crate::error::Error;
 use crate::kinds::{ClusterRestore, NodePool, Phase, Reason, Table, TableObjectStatus, Verdict};
+use crate::policy_warnings;
 
 mod backup_stores;
 mod decide;
@@ -157,6 +158,7 @@ fn with_archive_news(
                 let both = object.status.as_ref().zip(there);
                 both.is_some_and(|(status, there)| {
                     recovery::is_outdated(status, there, Timestamp::now())
+                        || policy_warnings::is_outdated(&status.conditions, &there.policy_warnings)
                 })
             };
             found.extend(objects.iter().filter(is_outdated).map(|it| ObjectRef::from_obj(&**it)));
@@ -264,6 +266,11 @@ impl Reconciler {
     /// Takes over what the nodes say of the table, as far as the API server knows the fields.
     fn describe(&self, table: &Table, there: &api::Table, status: &mut TableObjectStatus) {
         status::describe(there, table, status);
+        policy_warnings::set(
+            &mut status.conditions,
+            &there.policy_warnings,
+            table.metadata.generation,
+        );
         let pool = pool_of(&self.pools, &table.namespace().unwrap_or_default());
         status.endpoint =
             pool.and_then(|pool| pool.status.as_ref()?.endpoint.clone()).or(status.endpoint.take());
@@ -318,9 +325,10 @@ impl Reconciler {
         let before = before.as_ref();
         let generation = table.metadata.generation;
         status.observed_generation = generation;
-        let healthy = recovery::healthy(&status).cloned();
+        let others = [recovery::healthy(&status), policy_warnings::find(&status.conditions)];
+        let others: Vec<_> = others.into_iter().flatten().cloned().collect();
         status.conditions = verdict.conditions(&status.conditions, generation, Timestamp::now());
-        status.conditions.extend(healthy);
+        status.conditions.extend(others);
         if before != Some(&status) {
             self.context.write_status(table, MANAGER, &status).await?;
             for (reason, note) in recovery::warnings(&before.cloned().unwrap_or_default(), &status)
@@ -334,6 +342,7 @@ impl Reconciler {
             }
             let before = before.map(|it| it.conditions.as_slice()).unwrap_or_default();
             self.context.announce(table, verdict, before).await;
+            policy_warnings::announce(&self.context, table, before, &status.conditions).await;
             if table.is_scaled() {
                 self.context.scalers.wake(&table.namespace().unwrap_or_default());
             }

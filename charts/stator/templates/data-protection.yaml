@@ -27,6 +27,7 @@ spec:
   - name: is-needed
     expression: >-
       oldObject.metadata.name != "stator-access-key" &&
+      !oldObject.metadata.?ownerReferences.orValue([]).exists(it, it.kind == "AccessKey" && it.apiVersion.startsWith("stator.dev/")) &&
       !("stator.dev/abandon" in oldObject.metadata.?annotations.orValue({}))
   # If a StatefulSet is deleted without its pods, the operator creates it again and it takes them over. The garbage collector deletes the objects
   # of a NodePool after it.

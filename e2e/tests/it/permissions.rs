@@ -1,5 +1,6 @@
 //! Policies, sessions and the audit log, on real nodes.
 
+mod from_aws;
 mod random_policies;
 
 use std::time::Duration;

@@ -1,6 +1,5 @@
 //! One caller, and what is kept for it between requests: its signing key, and its rules for each table.
 
-use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -9,12 +8,14 @@ use stator_catalog::AccessKey;
 use stator_model::{TableDescription, TableId, UnixMillis};
 use stator_operation::Kind;
 use stator_operation::permission::{Demand, Resource};
-use stator_policy::{Answer, Cause, Identity, Policies, Policy, Principal, Rules, Source, Verdict};
+use stator_policy::{
+    Answer, Cause, Identity, Key, Policies, Policy, Principal, Rules, Source, Verdict,
+};
 use stator_protocol::ApiError;
 use stator_protocol::signature::SigningKey;
 
 use crate::context::{Origin, Request};
-use crate::session::Session;
+use crate::session::{Claims, Session};
 
 /// Rules are kept for so many tables, and for so many actions and indexes of each. Then all are made anew.
 const TABLES: usize = 256;
@@ -40,6 +41,19 @@ pub enum Allowed {
     ThisTime,
 }
 
+/// How the policies decide a demand.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Explained {
+    /// The answer.
+    pub answer: Answer,
+    /// The policy that allows, denies, or fails to allow.
+    pub source: Source,
+    /// Its statement; `None` if none applied.
+    pub statement: Option<String>,
+    /// If none did, those with this action whose conditions or variables do not match.
+    pub unmet: Vec<(Source, String)>,
+}
+
 /// Rules for one description of a table: any change of its policies makes another.
 #[derive(Default)]
 struct Kept {
@@ -56,11 +70,26 @@ impl Caller {
         Self::new(Principal::user(account, name), None, None)
     }
 
-    pub(crate) fn new(
-        principal: Principal,
-        key: Option<Arc<AccessKey>>,
-        session: Option<Session>,
-    ) -> Self {
+    /// The holder of an access key, or any session of a role that begins `now`.
+    pub fn of_key(account: &str, key: Arc<AccessKey>, now: UnixMillis) -> Self {
+        if !key.grant.is_role() {
+            return Self::new(Principal::user(account, key.name()), Some(key), None);
+        }
+        let claims = Claims {
+            name: "session".to_owned(),
+            issued: now.0,
+            expires: u64::MAX,
+            ..Claims::default()
+        };
+        Self::of_session(account, (Session { claims, ..Session::default() }, key))
+    }
+
+    pub(crate) fn of_session(account: &str, (session, role): (Session, Arc<AccessKey>)) -> Self {
+        let principal = Principal::session(account, role.name(), &session.claims.name);
+        Self::new(principal, Some(role), Some(session))
+    }
+
+    fn new(principal: Principal, key: Option<Arc<AccessKey>>, session: Option<Session>) -> Self {
         Self { principal, key, session, signing: Mutex::default(), tables: Mutex::default() }
     }
 
@@ -74,9 +103,19 @@ impl Caller {
         self.key.as_ref().map(|key| key.id.as_str())
     }
 
-    /// The subject of the web identity, if it is a session.
+    /// The subject of the web identity, if its session goes back to one.
     pub fn subject(&self) -> Option<&str> {
-        self.session.as_ref().map(|session| &*session.claims.subject)
+        self.session.as_ref().map(|session| &*session.claims.subject).filter(|it| !it.is_empty())
+    }
+
+    /// The id of the access key or the role that has assumed its role.
+    pub fn assumer(&self) -> Option<&str> {
+        self.session.as_ref()?.claims.assumer.as_deref()
+    }
+
+    /// See [`Grant::is_legacy`](stator_catalog::Grant::is_legacy).
+    pub fn is_legacy(&self) -> bool {
+        self.key.as_ref().is_some_and(|key| key.grant.is_legacy)
     }
 
     /// `aws:userid`.
@@ -97,11 +136,17 @@ impl Caller {
         self.key.as_ref()?.grant.policy.as_ref()
     }
 
-    /// Whether its access key or role is still as it was. `key` finds one as it is now.
+    /// Its access key or role, and the one that has assumed that.
+    fn keys(&self) -> impl Iterator<Item = &Arc<AccessKey>> {
+        self.key.iter().chain(self.session.as_ref().and_then(|it| it.assumer.as_ref()))
+    }
+
+    /// Whether its access keys and roles are still as they were. `key` finds one as it is now.
     pub fn is_current(&self, key: impl Fn(&str) -> Option<Arc<AccessKey>>) -> bool {
-        self.key
-            .as_ref()
-            .is_some_and(|known| key(known.id.as_str()).is_some_and(|it| Arc::ptr_eq(&it, known)))
+        self.key.is_some()
+            && self
+                .keys()
+                .all(|known| key(known.id.as_str()).is_some_and(|it| Arc::ptr_eq(&it, known)))
     }
 
     /// Whether new credentials of it would get the rights that it has: its key or role is as it was, and has not expired.
@@ -110,15 +155,16 @@ impl Caller {
         key: impl Fn(&str) -> Option<Arc<AccessKey>>,
         now: UnixMillis,
     ) -> bool {
-        self.key.as_ref().is_none_or(|known| {
-            self.is_current(key) && known.grant.expires.is_none_or(|end| now < end)
-        })
+        self.key.is_none()
+            || (self.is_current(key)
+                && self.keys().all(|it| it.grant.expires.is_none_or(|end| now < end)))
     }
 
-    pub(crate) fn has_expired(&self, now: UnixMillis) -> bool {
-        let of_key = self.key.as_ref().and_then(|key| key.grant.expires);
+    /// Whether its time is over.
+    pub fn has_expired(&self, now: UnixMillis) -> bool {
+        let of_keys = self.keys().filter_map(|key| key.grant.expires);
         let of_session = self.session.as_ref().map(|session| UnixMillis(session.claims.expires));
-        of_key.into_iter().chain(of_session).any(|end| end <= now)
+        of_keys.chain(of_session).any(|end| end <= now)
     }
 
     /// What its requests are signed with, for a [`scope`](stator_protocol::signature::Signed::scope); `None` without a secret.
@@ -128,8 +174,10 @@ impl Caller {
         {
             return Some(Arc::clone(key));
         }
-        let of_session = self.session.as_ref().map(|session| &*session.secret);
-        let secret = of_session.or_else(|| Some(self.key.as_ref()?.secret.reveal()))?;
+        let secret = match &self.session {
+            Some(session) => &session.credentials.as_ref()?.secret,
+            None => self.key.as_ref()?.secret.reveal(),
+        };
         let key = Arc::new(SigningKey::derive(secret, scope));
         *locked(&self.signing) = Some((scope.to_owned(), Arc::clone(&key)));
         Some(key)
@@ -146,7 +194,7 @@ impl Caller {
         note: impl FnOnce(Verdict<'_>, &str),
     ) -> Result<Allowed, ApiError> {
         let rules = self.rules(demand);
-        let request = Request { caller: self, demand, origin, needs_origin: Cell::new(false) };
+        let request = Request::new(self, demand, origin);
         let verdict = rules.decide(&request);
         if !demand.is_hypothetical() || verdict.answer != Answer::Allow {
             note(verdict, rules.resource());
@@ -173,9 +221,24 @@ impl Caller {
         )))
     }
 
+    /// Decides a demand, with these values of condition keys in place of its own.
+    pub fn explain(
+        &self,
+        demand: &Demand<'_>,
+        origin: &Origin,
+        given: &[(Key, String)],
+    ) -> Explained {
+        let rules = self.rules(demand);
+        let Verdict { answer, cause: Cause { source, statement } } =
+            rules.decide(&Request { given, ..Request::new(self, demand, origin) });
+        let unmet = rules.candidates().filter(|_| answer == Answer::ImplicitDeny);
+        let unmet = unmet.filter_map(|it| Some((it.source, it.statement?.to_owned()))).collect();
+        Explained { answer, source, statement: statement.map(str::to_owned), unmet }
+    }
+
     /// Whether any request with the action and the resource of this demand could be allowed.
     pub fn may_be_allowed(&self, demand: &Demand<'_>, origin: &Origin) -> bool {
-        let request = Request { caller: self, demand, origin, needs_origin: Cell::new(false) };
+        let request = Request::new(self, demand, origin);
         self.rules(demand).may_allow(&request)
     }
 
@@ -194,7 +257,8 @@ impl Caller {
                     Resource::None
                     | Resource::Index(..)
                     | Resource::Stream(..)
-                    | Resource::Other(..),
+                    | Resource::Other(..)
+                    | Resource::Foreign(_),
                 ) => return self.new_rules(demand),
             };
         let is_kept = |kept: &Kept| std::ptr::eq(kept.of.as_ptr(), Arc::as_ptr(table));

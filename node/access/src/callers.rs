@@ -5,7 +5,6 @@ use std::sync::{Arc, Mutex};
 
 use stator_catalog::AccessKey;
 use stator_model::UnixMillis;
-use stator_policy::Principal;
 use stator_protocol::ApiError;
 
 use crate::Caller;
@@ -24,7 +23,7 @@ pub struct Callers {
 /// Why credentials are not accepted.
 #[derive(Debug)]
 pub enum Rejection {
-    /// There is no such key, or the token is not sealed by a role that trusts its subject.
+    /// There is no such key, or the token is not sealed by a role that still trusts its holder.
     Unknown,
     /// The time of this caller is over.
     Expired(Arc<Caller>),
@@ -58,28 +57,26 @@ impl Callers {
         now: UnixMillis,
     ) -> Result<Arc<Caller>, Rejection> {
         let kept = locked(&self.kept).get(id).cloned();
-        let kept = kept.filter(|caller| caller.session.as_ref().map(|it| &*it.token) == token);
+        let kept = kept.filter(|caller| caller.session.as_ref().and_then(Session::token) == token);
         let caller = match kept.filter(|caller| caller.is_current(&key)) {
             Some(caller) => caller,
-            None => self.keep(id, self.open(id, token, key).ok_or(Rejection::Unknown)?),
+            None => self.keep(id, self.open((id, token), key, now).ok_or(Rejection::Unknown)?),
         };
         if caller.has_expired(now) { Err(Rejection::Expired(caller)) } else { Ok(caller) }
     }
 
     fn open(
         &self,
-        id: &str,
-        token: Option<&str>,
+        (id, token): (&str, Option<&str>),
         key: impl Fn(&str) -> Option<Arc<AccessKey>>,
+        now: UnixMillis,
     ) -> Option<Caller> {
         let Some(token) = token else {
-            let key = key(id).filter(|key| key.grant.trust.is_none())?;
-            return Some(Caller::new(Principal::user(&self.account, key.name()), Some(key), None));
+            let key = key(id).filter(|key| !key.grant.is_role())?;
+            return Some(Caller::of_key(&self.account, key, now));
         };
-        let (session, role) =
-            Session::open(token, key).filter(|(session, _)| session.claims.id == id)?;
-        let principal = Principal::session(&self.account, role.name(), &session.claims.name);
-        Some(Caller::new(principal, Some(role), Some(session)))
+        let session = Session::open(token, key).filter(|(session, _)| session.claims.id == id)?;
+        Some(Caller::of_session(&self.account, session))
     }
 
     fn keep(&self, id: &str, caller: Caller) -> Arc<Caller> {

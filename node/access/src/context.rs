@@ -28,12 +28,32 @@ pub(crate) struct Request<'a> {
     pub(crate) caller: &'a Caller,
     pub(crate) demand: &'a Demand<'a>,
     pub(crate) origin: &'a Origin,
+    /// Values that count instead of those of the three.
+    pub(crate) given: &'a [(Key, String)],
     /// Whether a policy has looked at the origin.
     pub(crate) needs_origin: Cell<bool>,
 }
 
+impl<'a> Request<'a> {
+    pub(crate) const fn new(
+        caller: &'a Caller,
+        demand: &'a Demand<'a>,
+        origin: &'a Origin,
+    ) -> Self {
+        Self { caller, demand, origin, given: &[], needs_origin: Cell::new(false) }
+    }
+}
+
 impl Context for Request<'_> {
+    fn account(&self) -> &str {
+        &self.demand.service.account
+    }
+
     fn values(&self, key: &Key) -> Vec<Cow<'_, str>> {
+        let mut given = self.given.iter().filter(|(of, _)| of == key).peekable();
+        if given.peek().is_some() {
+            return given.map(|(_, value)| value.into()).collect();
+        }
         let Self { caller, demand, needs_origin, .. } = self;
         let origin = || {
             needs_origin.set(true);
@@ -62,6 +82,17 @@ impl Context for Request<'_> {
                 caller.key.as_ref().filter(|_| session.is_none()).map(|it| it.name().into())
             }
             Key::UserId => Some(caller.user_id().into()),
+            Key::ScaledService => {
+                demand.action.starts_with("application-autoscaling:").then(|| "dynamodb".into())
+            }
+            Key::Subject(_) => session
+                .filter(|it| it.subject_key.as_ref() == Some(key))
+                .map(|it| (&it.claims.subject).into()),
+            Key::PrincipalTag(tag)
+                if let Some(value) = session.and_then(|it| it.claims.tags.get(tag)) =>
+            {
+                Some(value.into())
+            }
             Key::PrincipalTag(tag) => {
                 return caller
                     .key

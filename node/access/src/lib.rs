@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! access key of the catalog ───────────────────────────────────────────────────► Caller ──with a Demand──► Verdict
-//! role of the catalog ──web identity──► temporary credentials ──session token──►
+//! role of the catalog ──Assume…───────► temporary credentials ──session token──►
 //! ```
 //!
 //! The catalog keeps no sessions: a token says all about its session, and is sealed with the secret of its role.
@@ -12,11 +12,13 @@
 mod caller;
 mod callers;
 mod context;
+mod requester;
 mod session;
 pub mod sts;
 mod web_identity;
 
-pub use caller::{Allowed, Caller};
+pub use caller::{Allowed, Caller, Explained};
 pub use callers::{Callers, Rejection};
 pub use context::Origin;
+pub use requester::Requester;
 pub use web_identity::check_key_set;

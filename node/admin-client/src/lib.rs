@@ -12,9 +12,10 @@ use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use stator_admin::api::{
     AccessKeys, Backup, BackupObject, Backups, CheckArchive, Checked, Clusters, Command, Contents,
-    DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, Id, Membership, NewAccessKey,
-    NewBackup, Nodes, Partition, Partitions, Refused, Regions, ReleaseTable, Replicas, Reset,
-    RestoreArchived, ScaleUnits, SlowRequests, Status, Store, Stores, Table, Tables,
+    DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, Explain, Explanation, Id,
+    KeyChange, Membership, NewAccessKey, NewBackup, Nodes, Partition, Partitions, Refused, Regions,
+    ReleaseTable, Replicas, Reset, RestoreArchived, ScaleUnits, SlowRequests, Status, Store,
+    Stores, Table, Tables,
 };
 use stator_model::PartitionId;
 
@@ -265,6 +266,16 @@ impl Client {
     /// Lets clients use an access key.
     pub async fn put_access_key(&self, id: &str, key: &NewAccessKey) -> Result<(), Error> {
         self.order(Method::PUT, &format!("/v1/access-keys/{id}"), Some(key)).await
+    }
+
+    /// Changes some fields of an access key.
+    pub async fn change_access_key(&self, id: &str, change: &KeyChange) -> Result<(), Error> {
+        self.order(Method::PATCH, &format!("/v1/access-keys/{id}"), Some(change)).await
+    }
+
+    /// Which statements decide a request of an access key.
+    pub async fn explain(&self, id: &str, request: &Explain) -> Result<Explanation, Error> {
+        self.send(Method::POST, &format!("/v1/access-keys/{id}/explain"), Some(request)).await
     }
 
     /// Lets clients use an access key no longer.

@@ -32,6 +32,8 @@
 //! | `PUT /v1/tables/NAME/replicas` with a [`DeclareReplicas`] | `{}`, once it is decided which join and leave |
 //! | `GET /v1/access-keys` | [`AccessKeys`], without their secrets |
 //! | `PUT /v1/access-keys/ID` with a [`NewAccessKey`] | `{}`, once it is decided |
+//! | `PATCH /v1/access-keys/ID` with a [`KeyChange`] | `{}`, once it is decided |
+//! | `POST /v1/access-keys/ID/explain` with an [`Explain`] | an [`Explanation`] |
 //! | `DELETE /v1/access-keys/ID` | `{}`, once it is decided; also if there is no such key |
 //! | `DELETE /v1/items` | [`Reset`], once all tables are empty; `stator-node dev` alone does that |
 //! | any of them | [`Refused`], with the status of its [`Reason`] |
@@ -53,7 +55,9 @@ mod backup;
 mod check;
 mod command;
 mod contents;
+mod explain;
 mod id;
+mod key_change;
 mod object_store;
 mod refused;
 mod region;
@@ -63,7 +67,8 @@ mod table;
 mod throughput;
 
 pub use access_key::{
-    AccessKey, AccessKeys, Grant, NewAccessKey, POLICIES_LEVEL, SecretKey, Trust,
+    AWS_POLICIES_LEVEL, AccessKey, AccessKeys, Assumers, Grant, NewAccessKey, POLICIES_LEVEL,
+    SecretKey, Trust,
 };
 pub use backup::{
     ARCHIVE_LEVEL, Backup, BackupObject, BackupStatus, Backups, Behind, NewBackup, Period,
@@ -75,7 +80,9 @@ pub use contents::{
     ArchivedState, ArchivedTable, Clusters, Contents, Instants, Inventory, InventoryTable,
     RestoreArchived, RestoreStep,
 };
+pub use explain::{Explain, Explanation, Permission, PolicyStatement};
 pub use id::{Id, IdError, Named};
+pub use key_change::KeyChange;
 pub use object_store::{
     DeclareStore, RECOVER_NOTHING, Store, StoreSettings, Stores, UploadLimits, is_credential_of,
 };

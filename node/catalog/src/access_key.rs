@@ -7,6 +7,8 @@ use std::sync::Arc;
 use stator_model::{Tags, UnixMillis};
 use stator_policy::Policy;
 
+use crate::FeatureLevel;
+
 /// Access keys of a cluster, at most: all of them are in every node's memory.
 pub(crate) const ACCESS_KEYS: usize = 1_000;
 /// Characters of an id.
@@ -32,12 +34,44 @@ pub struct Grant {
     pub name: Option<String>,
     /// What it may do; `None`: everything.
     pub policy: Option<Policy>,
+    /// Whether that text was first stored below [`FeatureLevel::AWS_POLICIES`], and keeps the rights that it gave then (ADR 29).
+    pub is_legacy: bool,
     /// What policies know as `aws:PrincipalTag`.
     pub tags: Tags,
     /// From when on it is not accepted.
     pub expires: Option<UnixMillis>,
-    /// If there is one, this is a role: nothing is signed with its secret, which seals the tokens of its sessions.
+    /// The web identities that get sessions of this role.
     pub trust: Option<Trust>,
+    /// The callers that do.
+    pub assumers: Option<Assumers>,
+}
+
+/// The callers for which a role gives temporary credentials by AssumeRole.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Assumers {
+    /// The names of their users and roles.
+    pub names: Vec<String>,
+    /// The keys of the tags that they may give a session.
+    pub session_tags: Vec<String>,
+}
+
+impl Grant {
+    /// Whether it is a role: nothing is signed with its secret, which seals the tokens of its sessions.
+    pub const fn is_role(&self) -> bool {
+        self.trust.is_some() || self.assumers.is_some()
+    }
+
+    /// From which level on all nodes know what it means.
+    pub(crate) fn level(&self) -> FeatureLevel {
+        let is_new = |policy: &Policy| !self.is_legacy || policy.is_extended();
+        if self.assumers.is_some() || self.policy.as_ref().is_some_and(is_new) {
+            FeatureLevel::AWS_POLICIES
+        } else if *self == Self::default() {
+            FeatureLevel::ACCESS_KEYS
+        } else {
+            FeatureLevel::POLICIES
+        }
+    }
 }
 
 /// The tokens of an OpenID Connect provider for which a role gives temporary credentials.
@@ -147,8 +181,13 @@ impl fmt::Debug for Secret {
 /// What the catalog is asked to do with access keys. What is so already succeeds, and changes nothing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AccessKeyCommand {
-    /// Accept a key from now on. If there is one of its id, this takes its place.
-    Put(Arc<AccessKey>),
+    /// Accept a key from now on.
+    Put {
+        /// The key.
+        key: Arc<AccessKey>,
+        /// The one of its id that it was made from. If the catalog has another by now, a right that was just taken away would return.
+        replaces: Option<Arc<AccessKey>>,
+    },
     /// Accept the key of this id no more.
     Delete(AccessKeyId),
 }
@@ -177,7 +216,7 @@ mod tests {
     fn a_secret_is_not_shown() {
         let secret = Secret::new("sixteen-letters!").unwrap();
         let id = AccessKeyId::new("shop-application").unwrap();
-        let shown = format!("{:?}", AccessKeyCommand::Put(Arc::new(AccessKey::new(id, secret))));
+        let shown = format!("{:?}", AccessKey::new(id, secret));
         assert!(shown.contains("shop-application") && !shown.contains("sixteen"), "{shown}");
     }
 }

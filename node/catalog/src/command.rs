@@ -462,6 +462,9 @@ pub enum Refusal {
     /// There are as many access keys as there may be.
     #[error("there are {ACCESS_KEYS} access keys, and there cannot be more")]
     TooManyAccessKeys,
+    /// The access key is no longer the one that the new one was made from.
+    #[error("the access key was changed at the same time")]
+    AccessKeyChanged,
     /// No node gets new replicas: all are DRAINING or LOST.
     #[error("no node gets new replicas")]
     NoPlace,

@@ -201,9 +201,9 @@ impl Catalog {
         if matches!(table.status, TableStatus::Creating | TableStatus::Deleting) {
             return Err(in_use(table));
         }
-        self.check_level(update.document.is_some(), FeatureLevel::POLICIES)?;
         let update = TableUpdate { policy: Some(update.clone()), ..TableUpdate::default() };
         let updated = Arc::new(update::updated(table, &update, now)?);
+        self.check_level(true, level_of_settings(&updated.settings))?;
         let change = (*updated != *table).then(|| Change::PutTable(Arc::clone(&updated)));
         Ok(Decision { changes: Vec::from_iter(change), outcome: Outcome::Updated(updated) })
     }

@@ -45,8 +45,8 @@ impl FeatureLevel {
     pub const VERIFIED_BACKUPS: Self = Self(12);
     /// Tables share the packs of the archive.
     pub const SHARED_PACKS: Self = Self(13);
-    /// The cluster has an account, policies say by which rules they were accepted, and access keys may assume roles.
-    pub const ACCOUNTS: Self = Self(14);
+    /// New policies follow the rules of AWS, access keys may assume roles, and exports and imports have the rights of their callers.
+    pub const AWS_POLICIES: Self = Self(14);
     /// A stream outlives its table, and the members of a global table share their type of encryption.
     pub const STREAMS_OF_DELETED_TABLES: Self = Self(14);
     /// A transaction is admitted as a whole, and followers keep the bound of staleness for its writes.
@@ -82,7 +82,7 @@ impl FeatureRange {
     /// What this build can read and write.
     pub const SUPPORTED: Self = Self {
         min: FeatureLevel::ONE_NODE,
-        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::ACCOUNTS },
+        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::AWS_POLICIES },
     };
 
     /// From `min` to `max`; `None` if there is no level in it.

@@ -48,6 +48,8 @@ pub enum JobCommand {
 pub struct NewJob {
     /// `ClientToken`.
     pub token: Option<String>,
+    /// The caller whose rights it has.
+    pub requester: Option<String>,
     /// Where its files are.
     pub place: Place,
     /// Random bits for its id.

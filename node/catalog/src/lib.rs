@@ -54,7 +54,7 @@ mod scaling;
 mod split;
 
 pub use access_key::{
-    AccessKey, AccessKeyCommand, AccessKeyError, AccessKeyId, Grant, Secret, Trust,
+    AccessKey, AccessKeyCommand, AccessKeyError, AccessKeyId, Assumers, Grant, Secret, Trust,
 };
 pub use archive::{ArchiveCommand, ArchiveRefusal, NewBackup};
 pub use catalog::Catalog;

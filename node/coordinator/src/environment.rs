@@ -311,6 +311,20 @@ pub enum Noted {
         /// Why.
         problem: String,
     },
+    /// An export or an import ends because its caller lacks a right.
+    JobDenied {
+        /// Its ARN.
+        arn: String,
+        /// The caller, and what it may not do.
+        why: String,
+    },
+    /// A table has got a resource policy that does not work as it seems to.
+    PolicyWarning {
+        /// The table.
+        table: String,
+        /// What is wrong.
+        warning: String,
+    },
     /// Another region has got so many writes of a table, the oldest of which was made so long ago.
     Shipped(usize, Option<Duration>),
     /// A member of a global table has come further.

@@ -90,6 +90,7 @@ pub async fn operate(here: &impl Environment, order: &Order) -> Result<(), Failu
         | Order::ReleaseTable(..)
         | Order::ScaleTable(..)
         | Order::PutAccessKey(..)
+        | Order::ChangeAccessKey(..)
         | Order::Backups(_)
         | Order::Regions(_)
         | Order::DeleteAccessKey(_) => PartitionId::CATALOG,
@@ -164,12 +165,17 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
             Ok(CatalogCommand::Scaling { table: name.clone(), command })
         }
         Order::Archive(report) => Ok(report.command()),
+        // What is absent is taken from the key as it is: not from a catalog that is behind.
+        Order::PutAccessKey(..) | Order::ChangeAccessKey(..)
+            if !leads_catalog(here, deadline).await =>
+        {
+            return not_leader(here, None);
+        }
         Order::PutAccessKey(id, new) => {
-            // What is absent is taken from the key as it is: not from a catalog that is behind.
-            if !leads_catalog(here, deadline).await {
-                return not_leader(here, None);
-            }
             here.view(|picture| access_key::put(&picture.catalog, id, new, here.secret()))
+        }
+        Order::ChangeAccessKey(id, change) => {
+            here.view(|picture| access_key::change(&picture.catalog, id, change, here.secret()))
         }
         Order::DeleteAccessKey(id) => access_key::delete(id),
         Order::SplitAt(split, border) => Ok(CatalogCommand::Split(SplitCommand::Begin {
@@ -195,6 +201,7 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
         | Order::ReleaseTable(..)
         | Order::ScaleTable(..)
         | Order::PutAccessKey(..)
+        | Order::ChangeAccessKey(..)
         | Order::Backups(_)
         | Order::Regions(_)
         | Order::DeleteAccessKey(_) => false,

@@ -122,12 +122,13 @@ pub async fn catalog(here: &impl Environment) -> Bytes {
 pub async fn control(here: &impl Environment, from: NodeId, bytes: Bytes) -> ControlAnswer {
     let index = || here.view(|picture| picture.index);
     let request = ControlRequest::decode(bytes).map_err(|error| strange(here, from, &error));
-    let request = request.and_then(|it| Request::parse(it.operation, &it.body));
-    let request = match request {
+    let request =
+        request.and_then(|it| Ok((Request::parse(it.operation, &it.body)?, it.requester)));
+    let (request, requester) = match request {
         Ok(request) => request,
         Err(error) => return ControlAnswer::Decided { index: index(), reply: Err(error) },
     };
-    let reply = match tables::change_here(here, request).await {
+    let reply = match tables::change_here(here, request, requester).await {
         Ok(reply) => String::from_utf8(reply.to_body()).map_err(|_| ApiError::internal()),
         Err(NotMade::Refused(error)) => Err(error),
         Err(NotMade::NotLeader(leader)) => {

@@ -24,7 +24,7 @@ use tokio::sync::oneshot;
 
 use crate::items::{Sent, may_be_behind};
 use crate::{
-    DEADLINE, Environment, LeaderAnswer, Lost, RETRY_AFTER, ask_leader, backups, committed,
+    DEADLINE, Environment, LeaderAnswer, Lost, Noted, RETRY_AFTER, ask_leader, backups, committed,
     elsewhere, held, leader_of, regions, transfer,
 };
 
@@ -73,15 +73,19 @@ pub async fn change(
         return Err(ApiError::unavailable());
     }
     judge(here, &request, sent)?;
+    let requester = sent
+        .guard
+        .filter(|_| matches!(request, Request::Transfer(_)))
+        .and_then(|it| it.requester());
     if here.is_alone() {
-        return Ok(change_here(here, request).await?);
+        return Ok(change_here(here, request, requester).await?);
     }
     let ask = |node| {
-        let request = request.clone();
+        let (request, requester) = (request.clone(), requester.clone());
         async move {
             let made = match node == here.id() {
-                true => change_here(here, request).await,
-                false => change_at(here, node, sent, deadline).await,
+                true => change_here(here, request, requester).await,
+                false => change_at(here, node, (sent, requester), deadline).await,
             };
             match made {
                 Err(NotMade::NotLeader(leader)) => LeaderAnswer::NotLeader(leader),
@@ -103,12 +107,12 @@ fn judge(here: &impl Environment, request: &Request, sent: Sent<'_>) -> Result<(
 async fn change_at(
     here: &impl Environment,
     node: NodeId,
-    sent: Sent<'_>,
+    (sent, requester): (Sent<'_>, Option<String>),
     deadline: Duration,
 ) -> Result<Reply, NotMade> {
     let remaining = deadline.saturating_sub(here.now());
     let (operation, body) = (sent.operation, Bytes::copy_from_slice(sent.body));
-    let request = ControlRequest { remaining, operation, body };
+    let request = ControlRequest { remaining, operation, body, requester };
     match elsewhere::control(here, node, &request).await {
         Ok(ControlAnswer::Decided { index, reply }) => {
             // If that takes too long it is true all the same.
@@ -125,13 +129,17 @@ async fn change_at(
 ///
 /// # Errors
 /// Why it did not.
-pub async fn change_here(here: &impl Environment, request: Request) -> Result<Reply, NotMade> {
+pub async fn change_here(
+    here: &impl Environment,
+    request: Request,
+    requester: Option<String>,
+) -> Result<Reply, NotMade> {
     match request {
         Request::CreateTable(input) => create(here, input).await,
         Request::DeleteTable(input) => delete(here, input).await,
         Request::Alter(alteration) => alter(here, &alteration).await,
         Request::BackupChange(change) => Box::pin(backups::change(here, change)).await,
-        Request::Transfer(start) => transfer::start(here, &start).await,
+        Request::Transfer(start) => transfer::start(here, &start, requester).await,
         Request::DescribeTable(_)
         | Request::ListTables(_)
         | Request::Look(_)
@@ -251,6 +259,7 @@ async fn create(here: &impl Environment, input: create_table::Input) -> Result<R
     }
     let command = input.validate(here.service(), here.secret(), here.first_partitions())?;
     let table = decide(here, command, create_table::refused).await?;
+    warn_of_policies(here, &table);
     let described = described(here, table, TableStatistics::default());
     Ok(Reply::CreateTable(create_table::Output::new(described)))
 }
@@ -293,6 +302,9 @@ async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply
         | Alteration::ResourcePolicy(_)
         | Alteration::Scaling(_) => decide(here, command, |it| alteration.refused(it)).await?,
     };
+    if let Alteration::ResourcePolicy(_) = alteration {
+        warn_of_policies(here, &table);
+    }
     let described = described(here, table, held.unwrap_or_default());
     let described = match before {
         Some(before) => described.changed_from(before),
@@ -301,14 +313,23 @@ async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply
     Ok(alteration.reply(described, here.service()))
 }
 
+/// The API of DynamoDB has no place for a warning.
+fn warn_of_policies(here: &impl Environment, table: &TableDescription) {
+    let service = here.service();
+    for warning in table.settings.policies.warnings(&table.name, &service.region, &service.account)
+    {
+        here.note(Noted::PolicyWarning { table: table.name.clone(), warning });
+    }
+}
+
 /// Whether a table may be changed through the API.
 pub(crate) fn allow(
     here: &impl Environment,
     operation: Operation,
     reference: &TableReference,
 ) -> Result<(), ApiError> {
-    let name = reference.local_name(here.service())?;
-    name.map_or(Ok(()), |name| here.may_change(operation, name))
+    // The operation has its own error for a table elsewhere.
+    reference.local_name(here.service()).map_or(Ok(()), |name| here.may_change(operation, name))
 }
 
 /// Has the catalog decide `command`; returns the table that it is about, as it is now.
@@ -382,7 +403,7 @@ async fn counted(
     here: &impl Environment,
     reference: &TableReference,
 ) -> Option<(Arc<TableDescription>, TableStatistics)> {
-    let name = reference.local_name(here.service()).ok()??;
+    let name = reference.local_name(here.service()).ok()?;
     let table = here.view(|picture| picture.catalog.table_by_name(name).cloned())?;
     let (held, _is_all) = held::by_all(here, &table).await;
     Some((table, held))

@@ -31,6 +31,7 @@ mod completeness;
 mod export;
 mod import;
 mod place;
+mod rights;
 
 /// Jobs that are worked on at one time. Each may hold some 100 MB; the others wait, the oldest first.
 const AT_ONCE: usize = 4;
@@ -44,7 +45,11 @@ const PATIENCE: Duration = Duration::from_secs(24 * 60 * 60);
 const EXPIRE_EVERY: Duration = Duration::from_secs(600);
 
 /// Has the catalog begin a job, if it is led here.
-pub(crate) async fn start(here: &impl Environment, start: &Start) -> Result<Reply, NotMade> {
+pub(crate) async fn start(
+    here: &impl Environment,
+    start: &Start,
+    requester: Option<String>,
+) -> Result<Reply, NotMade> {
     if let Some(table) = start.new_table() {
         here.may_change(start.operation(), table.name())?;
         if leader_of(here, PartitionId::CATALOG) == Some(here.id()) {
@@ -53,6 +58,7 @@ pub(crate) async fn start(here: &impl Environment, start: &Start) -> Result<Repl
     }
     let [a, b, c, d, ..] = here.secret();
     let occasion = Occasion {
+        requester,
         now: here.wall(),
         tag: u32::from_be_bytes([a, b, c, d]),
         random: here.secret(),
@@ -232,6 +238,7 @@ mod tests {
         let job = Job {
             id: JobId { started: to, tag: 1 },
             token: None,
+            requester: None,
             table,
             place: Place { bucket: "lake".to_owned(), owner: None, prefix: None },
             task: Task::Export(Export { format, extent, is_typed: true, is_timed: true }),

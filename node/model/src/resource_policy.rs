@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use stator_policy::Policy;
+use stator_policy::{Holder, Inadmissible, Policy};
 
 use crate::UnixMillis;
 
@@ -22,6 +22,16 @@ pub enum Attachment {
     Table,
     /// The stream that was enabled then.
     Stream(UnixMillis),
+}
+
+impl Attachment {
+    /// The same for the review of a policy, with the name of the table.
+    pub const fn holder(self, table: &str) -> Holder<'_> {
+        match self {
+            Self::Table => Holder::Table(table),
+            Self::Stream(_) => Holder::Stream(table),
+        }
+    }
 }
 
 /// All policies of a table.
@@ -61,6 +71,26 @@ impl ResourcePolicies {
     /// The policy that is attached there.
     pub fn document(&self, attachment: Attachment) -> Option<&Policy> {
         self.0.get(&attachment).map(|policy| &policy.document)
+    }
+
+    /// Whether a table may get these, if it or the source of its restore has `stored`.
+    ///
+    /// # Errors
+    /// Why not.
+    pub fn admit(&self, table: &str, stored: Option<&Self>) -> Result<(), Inadmissible> {
+        self.0.iter().try_for_each(|(at, policy)| {
+            policy.document.admit(at.holder(table), stored.and_then(|it| it.document(*at)))
+        })
+    }
+
+    /// What their authors should know, in the cluster of this region and account.
+    pub fn warnings(&self, table: &str, region: &str, account: &str) -> Vec<String> {
+        let of_one = |(at, policy): (&Attachment, &ResourcePolicy)| {
+            let kind = if *at == Attachment::Table { "resource" } else { "stream" };
+            let found = policy.document.warnings(at.holder(table), region, account);
+            found.into_iter().map(move |text| format!("{kind} policy: {text}"))
+        };
+        self.0.iter().flat_map(of_one).collect()
     }
 
     /// Makes an update. A document that says the same keeps its revision.

@@ -55,9 +55,8 @@ fn created<'a>(
     service: &ServiceInfo,
     reference: &TableReference,
 ) -> Result<&'a Arc<TableDescription>, ApiError> {
-    reference
-        .local_name(service)?
-        .and_then(|name| catalog.table_by_name(name))
+    catalog
+        .table_by_name(reference.local_name(service)?)
         .filter(|table| table.status != TableStatus::Creating)
         .ok_or_else(|| ApiError::no_table_to_back_up(reference.name()))
 }

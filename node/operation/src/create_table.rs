@@ -68,12 +68,12 @@ impl Input {
     ) -> Result<NewTable, ApiError> {
         let encryption = Some(&self.definition.settings.encryption);
         service.keys.allow(encryption)?;
-        let name = self.table.local_name(service)?.ok_or_else(|| {
-            let given = self.table.given();
-            ApiError::validation(format!(
-                "Invalid TableArn: Invalid ResourceArn provided as input {given}"
-            ))
-        })?;
+        let name = self.table.local_name(service)?;
+        self.definition
+            .settings
+            .policies
+            .admit(name, None)
+            .map_err(resource_policy::inadmissible)?;
         let (name, owner) = (name.to_owned(), TableOwner::Api);
         Ok(NewTable::new(name, self.definition, owner, partitions, random))
     }

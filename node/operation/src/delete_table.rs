@@ -34,12 +34,9 @@ impl Input {
     /// Makes this a command of the catalog.
     ///
     /// # Errors
-    /// ResourceNotFoundException for the ARN of a table elsewhere.
+    /// For the ARN of a table elsewhere.
     pub fn validate(self, service: &ServiceInfo) -> Result<Command, ApiError> {
-        match self.table.local_name(service)? {
-            Some(name) => Ok(Command::DeleteTable { name: name.to_owned() }),
-            None => Err(ApiError::named_table_not_found(self.table.name())),
-        }
+        Ok(Command::DeleteTable { name: self.table.local_name(service)?.to_owned() })
     }
 }
 

@@ -32,8 +32,7 @@ impl Input {
     /// # Errors
     /// ResourceNotFoundException if there is no such table; ValidationException if it does not serve.
     pub fn reply(&self, catalog: &Catalog, service: &ServiceInfo) -> Result<Output, ApiError> {
-        let name = self.table.local_name(service)?;
-        let table = name.and_then(|name| loaded(catalog, name));
+        let table = loaded(catalog, self.table.local_name(service)?);
         let table = table.ok_or_else(|| ApiError::named_table_not_found(self.table.name()))?;
         match table.status {
             TableStatus::Active | TableStatus::Updating => Ok(Output::of(table, catalog)),

@@ -9,7 +9,7 @@ mod items;
 
 use std::borrow::Cow;
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use stator_catalog::Catalog;
 use stator_model::TableDescription;
@@ -33,9 +33,19 @@ pub trait Guard: Sync + fmt::Debug {
     fn allows_caching(&self) -> bool {
         true
     }
+
+    /// Whether the policy of its caller keeps the demands that lists and restores had below feature level 14 (ADR 29).
+    fn is_legacy(&self) -> bool {
+        false
+    }
+
+    /// Its caller as a text, for an export or an import: only the job finds the objects that it needs permission for.
+    fn requester(&self) -> Option<String> {
+        None
+    }
 }
 
-/// A resource of this cluster, with the name of its table first.
+/// A resource. Those of this cluster have the name of their table first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Resource<'a> {
     /// The action is about no resource.
@@ -48,6 +58,8 @@ pub enum Resource<'a> {
     Stream(&'a str, &'a str),
     /// A backup, an export or an import, by the end of its ARN.
     Other(&'a str, &'a str),
+    /// A bucket, an object or a role, by its ARN.
+    Foreign(&'a str),
 }
 
 /// One action on one resource.
@@ -58,7 +70,7 @@ pub struct Demand<'a> {
     pub kind: Kind,
     /// What it is about.
     pub resource: Resource<'a>,
-    /// The table of that, if there is one of this name.
+    /// The table of that, if there is one.
     pub table: Option<&'a Arc<TableDescription>>,
     /// Where this is.
     pub service: &'a ServiceInfo,
@@ -80,7 +92,7 @@ impl<'a> Resource<'a> {
     /// The name of its table.
     pub const fn table(self) -> Option<&'a str> {
         match self {
-            Self::None => None,
+            Self::None | Self::Foreign(_) => None,
             Self::Table(table)
             | Self::Index(table, _)
             | Self::Stream(table, _)
@@ -100,11 +112,23 @@ impl<'a> Resource<'a> {
     }
 }
 
-impl Demand<'_> {
+impl<'a> Demand<'a> {
+    /// One that no request gives condition keys for.
+    pub fn without_request(
+        (action, kind): (&'static str, Kind),
+        resource: Resource<'a>,
+        table: Option<&'a Arc<TableDescription>>,
+        service: &'a ServiceInfo,
+    ) -> Self {
+        static NO_FACTS: LazyLock<Facts<'static>> = LazyLock::new(Facts::default);
+        Self { action, kind, resource, table, service, facts: &NO_FACTS }
+    }
+
     /// The ARN of the resource, or `*`.
     pub fn arn(&self) -> String {
         self.service.arn(&match self.resource {
             Resource::None => return "*".to_owned(),
+            Resource::Foreign(arn) => return arn.to_owned(),
             Resource::Table(table) => format!("table/{table}"),
             Resource::Index(table, index) => format!("table/{table}/index/{index}"),
             Resource::Stream(table, label) => format!("table/{table}/stream/{label}"),
@@ -116,7 +140,7 @@ impl Demand<'_> {
     pub fn policy(&self) -> Option<&Policy> {
         let stream = match self.resource {
             _ if self.is_hypothetical() => return self.facts.proposed,
-            Resource::None | Resource::Other(..) => return None,
+            Resource::None | Resource::Other(..) | Resource::Foreign(_) => return None,
             Resource::Table(_) | Resource::Index(..) => None,
             Resource::Stream(_, label) => Some(label),
         };
@@ -156,16 +180,21 @@ pub fn any_use(
     let indexes = local.chain(table.global_indexes.iter().map(|index| &index.name));
     let on_table = actions.into_iter().map(|action| (action, Resource::Table(&table.name)));
     let mut all = on_table.chain(indexes.map(|index| (query, Resource::Index(&table.name, index))));
-    all.any(|((action, kind), resource)| {
-        may(&Demand {
-            action,
-            kind,
-            resource,
-            table: Some(table),
-            service,
-            facts: &Facts::default(),
-        })
+    all.any(|(action, resource)| {
+        may(&Demand::without_request(action, resource, Some(table), service))
     })
+}
+
+/// The table whose tags and policies count for a resource. That of a backup or a job is not whichever has its name now.
+fn table_of<'a>(catalog: &'a Catalog, resource: Resource<'_>) -> Option<&'a Arc<TableDescription>> {
+    let Resource::Other(name, rest) = resource else {
+        return catalog.table_by_name(resource.table()?);
+    };
+    let then = match rest.split_once('/')? {
+        ("backup", id) => &catalog.backup(id.parse().ok()?)?.table,
+        (_, id) => &catalog.job(id.parse().ok()?)?.table,
+    };
+    (then.name == name).then(|| catalog.table(&then.id).unwrap_or(then))
 }
 
 impl Judge<'_> {
@@ -175,7 +204,7 @@ impl Judge<'_> {
         resource: Resource<'_>,
         facts: &Facts<'_>,
     ) -> Result<(), ApiError> {
-        let table = resource.table().and_then(|name| self.catalog.table_by_name(name));
+        let table = table_of(self.catalog, resource);
         self.guard.check(&Demand { action, kind, resource, table, service: self.service, facts })
     }
 }

@@ -75,6 +75,7 @@ pub(crate) fn error(refusal: &Refusal) -> ApiError {
         | Refusal::NotDeleting { .. }
         | Refusal::AlreadyConfigured { .. }
         | Refusal::TooManyAccessKeys
+        | Refusal::AccessKeyChanged
         | Refusal::Policy(_)
         | Refusal::Job(_)
         | Refusal::Node(_)

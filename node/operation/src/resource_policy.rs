@@ -8,7 +8,7 @@ use serde::de::MapAccess;
 use stator_catalog::{Catalog, Command, Refusal};
 use stator_model::resource_policy::{NO_POLICY, OtherRevision};
 use stator_model::{Attachment, PolicyUpdate, ResourcePolicy, TableDescription, TableUpdate};
-use stator_policy::{DOCUMENT_BYTES, Kind, Policy};
+use stator_policy::{DOCUMENT_BYTES, Inadmissible, Kind, Policy};
 use stator_protocol::{ApiError, JsonKind, JsonWriter, Scope, Shape, parse, read_members};
 
 use crate::constraint::{Violations, invalid};
@@ -72,6 +72,15 @@ pub(crate) fn document(text: &str) -> Result<Policy, ApiError> {
         .map_err(|why| invalid(format!("Invalid policy document: {why}")))
 }
 
+pub(crate) fn inadmissible(why: Inadmissible) -> ApiError {
+    match why {
+        Inadmissible::Unbounded => ApiError::validation(why.to_string()),
+        Inadmissible::OtherService | Inadmissible::Actions(_) => {
+            invalid(format!("Invalid policy document: {why}"))
+        }
+    }
+}
+
 /// What a policy for the table, or for its stream of this label, is attached to.
 pub(crate) fn attachment(table: &TableDescription, stream: Option<&str>) -> Option<Attachment> {
     let Some(label) = stream else { return Some(Attachment::Table) };
@@ -110,7 +119,10 @@ impl Target {
         let table = loaded(catalog, self.table.resource_name(service)?);
         let found =
             table.and_then(|table| Some((table, attachment(table, self.stream.as_deref())?)));
-        found.ok_or_else(|| ApiError::resource_not_found(&self.arn))
+        found.ok_or_else(|| match self.stream {
+            Some(_) => ApiError::resource_not_found(&self.arn),
+            None => ApiError::named_table_not_found(self.table.name()),
+        })
     }
 
     fn policy<'a>(&self, table: &'a TableDescription) -> Option<&'a ResourcePolicy> {
@@ -177,6 +189,10 @@ impl Change {
         service: &ServiceInfo,
     ) -> Result<Command, ApiError> {
         let (table, attachment) = self.target.find(catalog, service)?;
+        if let Some(document) = &self.document {
+            let stored = table.settings.policies.document(attachment);
+            document.admit(attachment.holder(&table.name), stored).map_err(inadmissible)?;
+        }
         let policy = PolicyUpdate {
             attachment,
             document: self.document.clone(),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use stator_catalog::Catalog;
 use stator_model::limits::{NAME_CHARS, NAME_CHARS_LEAST};
 use stator_model::{TableDescription, TableStatus};
+use stator_policy::{DEFAULT_ACCOUNT, in_default_account, is_account};
 use stator_protocol::ApiError;
 
 use crate::TableKeys;
@@ -12,8 +13,7 @@ use crate::constraint::{Violations, invalid};
 
 /// Characters of an ARN.
 pub(crate) const ARN_CHARS: usize = 1024;
-/// Digits of an account.
-const ACCOUNT_DIGITS: usize = 12;
+
 /// What replies and rules depend on that is the same for all requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServiceInfo {
@@ -35,6 +35,16 @@ impl ServiceInfo {
     pub fn table_arn(&self, name: &str) -> String {
         self.arn(&format!("table/{name}"))
     }
+
+    /// Whether requests may name this cluster by an account: its own, or the default one.
+    pub fn has_account(&self, account: &str) -> bool {
+        account == self.account || account == DEFAULT_ACCOUNT
+    }
+
+    /// Whether an ARN of a request is `own`, in either of these accounts.
+    pub(crate) fn is_same_arn(&self, given: &str, own: &str) -> bool {
+        given == own || in_default_account(own, &self.account).is_some_and(|it| it == given)
+    }
 }
 
 /// A table as a request names it: by its name or by its ARN.
@@ -43,10 +53,11 @@ pub struct TableReference {
     given: Arc<str>,
     /// Where the name begins in `given`; 0 unless it is an ARN.
     name_at: usize,
+    by: By,
 }
 
 /// Which operation names a table. The service checks names in several ways.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum By {
     /// One on items.
     Items,
@@ -160,7 +171,7 @@ impl TableReference {
         match resource.strip_prefix("table/") {
             Some(name) if kind == "stream" => {
                 let name_at = given.len() - name.len();
-                Ok(Self { given: given.into(), name_at })
+                Ok(Self { given: given.into(), name_at, by: By::Tables })
             }
             Some(_) if kind == "index" => Err(invalid(format!(
                 "Invalid resource arn provided, only table or stream is accepted. Provided resource arn: \
@@ -183,7 +194,7 @@ impl TableReference {
     /// AccessDeniedException for the table of another account, ValidationException for one of another
     /// region.
     pub(crate) fn resource_name(&self, service: &ServiceInfo) -> Result<&str, ApiError> {
-        self.local_name(service)?.ok_or_else(|| {
+        self.name_if_local(service)?.ok_or_else(|| {
             let given = &self.given;
             ApiError::validation(format!(
                 "Invalid TableArn: Invalid ResourceArn provided as input {given}"
@@ -200,7 +211,7 @@ impl TableReference {
                 0
             }
         };
-        Ok(Self { given: given.into(), name_at })
+        Ok(Self { given: given.into(), name_at, by })
     }
 
     /// What the request said; answers echo it.
@@ -213,19 +224,27 @@ impl TableReference {
         self.given.get(self.name_at..).unwrap_or("")
     }
 
-    /// The table's name, if the table can be one of this cluster: an ARN of another region names a table that is not
-    /// found.
+    /// The name of a table of this cluster.
+    ///
+    /// # Errors
+    /// AccessDeniedException for the table of another account, ValidationException for one of another region.
+    pub fn local_name(&self, service: &ServiceInfo) -> Result<&str, ApiError> {
+        let elsewhere = || invalid_part("AWS region", &self.given, self.by).into_error();
+        self.name_if_local(service)?.ok_or_else(elsewhere)
+    }
+
+    /// The same for operations that have their own error for another region.
     ///
     /// # Errors
     /// AccessDeniedException for the table of another account.
-    pub fn local_name(&self, service: &ServiceInfo) -> Result<Option<&str>, ApiError> {
+    pub(crate) fn name_if_local(&self, service: &ServiceInfo) -> Result<Option<&str>, ApiError> {
         if self.name_at == 0 {
             return Ok(Some(self.name()));
         }
-        if Arn::parse(&self.given).is_none_or(|arn| arn.account != service.account) {
+        if Arn::parse(&self.given).is_none_or(|arn| !service.has_account(arn.account)) {
             return Err(ApiError::access_denied());
         }
-        Ok((*self.given == *service.table_arn(self.name())).then(|| self.name()))
+        Ok(service.is_same_arn(&self.given, &service.table_arn(self.name())).then(|| self.name()))
     }
 }
 
@@ -285,11 +304,7 @@ fn name_in_arn(given: &str, by: By) -> Result<usize, Violations> {
     let mut violations = Violations::new();
     violations.length("tableName", given, 1, ARN_CHARS);
     violations.or_ok(())?;
-    let refused = |why: &str| {
-        Err(Violations::one(format!(
-            "Value '{given}' at 'tableName' failed to satisfy constraint: {why}"
-        )))
-    };
+    let refused = |why: &str| Err(unsatisfied(given, why));
     let arn = Arn::parse(given).filter(|arn| !arn.service.is_empty());
     let named = arn.and_then(|arn| Some((arn.resource.split_once('/')?, arn)));
     let is_name = |name: &str| {
@@ -314,10 +329,7 @@ fn name_in_arn(given: &str, by: By) -> Result<usize, Violations> {
         ("resource type", kind == "table"),
     ];
     if let Some((what, _)) = wrong.into_iter().find(|(_, is_right)| !is_right) {
-        return match by {
-            By::Items | By::Update => refused(&format!("Invalid {what}")),
-            By::Tables => Err(Violations::one(format!("Invalid {what} in '{given}'"))),
-        };
+        return Err(invalid_part(what, given, by));
     }
     let mut violations = Violations::new();
     violations.name_pattern("tableName", name);
@@ -326,28 +338,35 @@ fn name_in_arn(given: &str, by: By) -> Result<usize, Violations> {
             "Table name of ARN must satisfy regular expression pattern: [a-zA-Z0-9_.-]+",
         );
     }
-    let is_account = |account: &str| {
-        account.len() == ACCOUNT_DIGITS && account.bytes().all(|byte| byte.is_ascii_digit())
-    };
     if !is_account(arn.account) {
         return refused("Invalid subscriber ID");
     }
     Ok(given.len() - name.len())
 }
 
+fn invalid_part(what: &str, arn: &str, by: By) -> Violations {
+    match by {
+        By::Items | By::Update => unsatisfied(arn, &format!("Invalid {what}")),
+        By::Tables => Violations::one(format!("Invalid {what} in '{arn}'")),
+    }
+}
+
+fn unsatisfied(arn: &str, why: &str) -> Violations {
+    Violations::one(format!("Value '{arn}' at 'tableName' failed to satisfy constraint: {why}"))
+}
+
 /// The table that an operation on items means, if it serves. A table that is being created or deleted
 /// is not found.
 ///
 /// # Errors
-/// ResourceNotFoundException, or AccessDeniedException for the table of another account.
+/// ResourceNotFoundException, and those of [`TableReference::local_name`].
 pub(crate) fn serving<'a>(
     catalog: &'a Catalog,
     service: &ServiceInfo,
     reference: &TableReference,
 ) -> Result<&'a Arc<TableDescription>, ApiError> {
-    reference
-        .local_name(service)?
-        .and_then(|name| catalog.table_by_name(name))
+    catalog
+        .table_by_name(reference.local_name(service)?)
         .filter(|table| matches!(table.status, TableStatus::Active | TableStatus::Updating))
         .ok_or_else(ApiError::table_not_found)
 }

@@ -77,8 +77,10 @@ pub enum Start {
 }
 
 /// What the node adds to a request that begins a job.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Occasion {
+    /// See [`Guard::requester`](crate::permission::Guard::requester).
+    pub requester: Option<String>,
     /// The time.
     pub now: UnixMillis,
     /// Random bits for the id of the job.

@@ -100,7 +100,6 @@ impl Input {
     /// ResourceNotFoundException for the ARN of a table elsewhere.
     pub fn validate(&self, service: &ServiceInfo) -> Result<Command, ApiError> {
         let name = self.table.local_name(service)?;
-        let name = name.ok_or_else(|| ApiError::named_table_not_found(self.table.name()))?;
         let encryption = self.update.settings.encryption.as_ref();
         service.keys.allow(encryption)?;
         Ok(Command::update_table(name, self.update.clone()))

@@ -98,10 +98,9 @@ impl Input {
     /// Makes this a command of the catalog.
     ///
     /// # Errors
-    /// ResourceNotFoundException for the ARN of a table elsewhere.
+    /// For the ARN of a table elsewhere.
     pub fn validate(&self, service: &ServiceInfo) -> Result<Command, ApiError> {
         let name = self.table.local_name(service)?;
-        let name = name.ok_or_else(|| ApiError::named_table_not_found(self.table.name()))?;
         let attribute = self.attribute.clone();
         let update = match self.enabled {
             true => TimeToLiveUpdate::Enable(attribute),

@@ -7,8 +7,8 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use ipnet::IpNet;
 
-use crate::pattern::{ArnPattern, Pattern, Syntax};
-use crate::{Context, Key, Malformed, value};
+use crate::pattern::{ArnPattern, NoContext, Pattern, Syntax};
+use crate::{Context, Key, Malformed, in_default_account, value};
 
 #[derive(Debug)]
 pub(crate) struct Condition {
@@ -69,14 +69,53 @@ impl Condition {
 
     pub(crate) fn holds(&self, context: &dyn Context) -> bool {
         let given = context.values(&self.key);
-        let mut passes = given.iter().map(|given| {
-            self.values.iter().any(|value| value.matches(given, context)) != self.is_negated
-        });
+        let mut passes = given.iter().map(|given| self.matches(given, context) != self.is_negated);
         match (given.is_empty(), self.needs_all) {
             (true, _) => self.if_absent,
             (false, true) => passes.all(|it| it),
             (false, false) => passes.any(|it| it),
         }
+    }
+
+    fn matches(&self, given: &str, context: &dyn Context) -> bool {
+        let is_listed = |given: &str| self.values.iter().any(|value| value.matches(given, context));
+        is_listed(given)
+            || (self.key.names_account()
+                && in_default_account(given, context.account()).is_some_and(|it| is_listed(&it)))
+    }
+
+    /// Its own key first, then those of its variables.
+    pub(crate) fn keys(&self) -> Vec<&Key> {
+        let mut keys = vec![&self.key];
+        for value in &self.values {
+            if let Value::Text(pattern) | Value::TextInAnyCase(pattern) = value {
+                keys.extend(pattern.keys());
+            } else if let Value::Arn(pattern) = value {
+                keys.extend(pattern.keys());
+            }
+        }
+        keys
+    }
+
+    /// Whether it lists fixed values for `key`, and none of these.
+    pub(crate) fn needs_other(&self, key: &Key, values: &[&str]) -> bool {
+        self.keys() == [key]
+            && !self.is_negated
+            && !values.iter().any(|value| self.matches(value, &NoContext))
+    }
+
+    /// Whether it keeps out a caller of which its author knows nothing.
+    pub(crate) fn limits_callers(&self) -> bool {
+        let unknown: [(Key, &[&str]); 4] = [
+            (Key::PrincipalAccount, &["????????????"]),
+            (
+                Key::PrincipalArn,
+                &["arn:aws:iam::????????????:user/?", "arn:aws:iam::????????????:role/?"],
+            ),
+            (Key::UserId, &["?", "?:?"]),
+            (Key::SourceIp, &["0.0.0.1", "255.255.255.254", "::2", "ffff::1"]),
+        ];
+        !self.if_absent && unknown.iter().any(|(key, values)| self.needs_other(key, values))
     }
 }
 

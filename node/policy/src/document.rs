@@ -9,6 +9,9 @@ use serde::de::{Error, IntoDeserializer, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::Malformed;
+use crate::statement::is_of_dynamodb;
+
+const NO_JSON: &str = "This policy contains invalid Json";
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase", deny_unknown_fields, expecting = "a policy")]
@@ -99,10 +102,10 @@ impl Document {
         // Some editors begin a file with a byte order mark.
         let text = text.trim_start_matches('\u{feff}');
         if !text.trim_start().starts_with('{') {
-            return Err(Malformed("a policy is an object in JSON, and begins with {".to_owned()));
+            return Err(Malformed(format!("{NO_JSON}: a policy is an object, and begins with {{")));
         }
         let mut document: Self =
-            serde_json::from_str(text).map_err(|error| Malformed(error.to_string()))?;
+            serde_json::from_str(text).map_err(|error| unreadable(text, &error))?;
         for statement in &mut document.statement.0 {
             let both = statement.principal.iter_mut().chain(&mut statement.not_principal);
             both.for_each(Principals::name_accounts_by_root);
@@ -115,10 +118,46 @@ impl Document {
     }
 }
 
+/// In the words of AWS first.
+fn unreadable(text: &str, error: &serde_json::Error) -> Malformed {
+    let is_empty = |it: &serde_json::Value| it.as_array().is_some_and(Vec::is_empty);
+    Malformed(match serde_json::from_str::<serde_json::Value>(text) {
+        Err(error) => format!("{NO_JSON}: {error}"),
+        Ok(json) if json.get("Statement").is_some_and(is_empty) => {
+            "Could not parse the policy: Statement is empty!".to_owned()
+        }
+        Ok(_) => {
+            let (line, column, why) = (error.line(), error.column(), error.to_string());
+            let why = why.rsplit_once(" at line ").map_or(&*why, |(why, _)| why);
+            format!("Syntax error at position ({line},{column}): {why}")
+        }
+    })
+}
+
+impl Statement {
+    /// Those of `Action` or `NotAction`.
+    pub(crate) fn actions(&self) -> impl Iterator<Item = &str> {
+        self.action.iter().chain(&self.not_action).flat_map(|all| &all.0).map(String::as_str)
+    }
+
+    /// Those of `Resource` or `NotResource`.
+    pub(crate) fn resources(&self) -> impl Iterator<Item = &str> {
+        self.resource.iter().chain(&self.not_resource).flat_map(|all| &all.0).map(String::as_str)
+    }
+
+    /// Whether it can be about an action of DynamoDB.
+    pub(crate) fn is_about_dynamodb(&self) -> bool {
+        match self.action {
+            Some(_) => self.actions().any(is_of_dynamodb),
+            None => !self.actions().any(|spared| spared.eq_ignore_ascii_case("dynamodb:*")),
+        }
+    }
+}
+
 impl Principals {
     fn name_accounts_by_root(&mut self) {
         let Self::Named { aws } = self else { return };
-        for name in aws.0.iter_mut().filter(|name| crate::principal::is_account(name)) {
+        for name in aws.0.iter_mut().filter(|name| crate::is_account(name)) {
             *name = format!("arn:aws:iam::{name}:root");
         }
     }

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::Malformed;
+use crate::{DEFAULT_ACCOUNT, Malformed};
 
 /// A condition key. docs/permissions.md says what each means.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,6 +32,10 @@ pub enum Key {
     UserName,
     UserId,
     TagKeys,
+    /// `application-autoscaling:service-namespace`.
+    ScaledService,
+    /// The subject of a web identity from this provider, which is in lower case.
+    Subject(String),
     /// The keys of tags are in lower case here.
     PrincipalTag(String),
     ResourceTag(String),
@@ -42,6 +46,11 @@ pub enum Key {
 pub trait Context {
     /// The values of a key; none if it is absent.
     fn values(&self, key: &Key) -> Vec<Cow<'_, str>>;
+
+    /// The account of the cluster.
+    fn account(&self) -> &str {
+        DEFAULT_ACCOUNT
+    }
 }
 
 impl Key {
@@ -81,16 +90,40 @@ impl Key {
             ("aws:username", None) => Self::UserName,
             ("aws:userid", None) => Self::UserId,
             ("aws:tagkeys", None) => Self::TagKeys,
+            ("application-autoscaling:service-namespace", None) => Self::ScaledService,
             ("aws:principaltag", Some(tag)) if !tag.is_empty() => {
                 Self::PrincipalTag(tag.to_owned())
             }
             ("aws:resourcetag", Some(tag)) if !tag.is_empty() => Self::ResourceTag(tag.to_owned()),
             ("aws:requesttag", Some(tag)) if !tag.is_empty() => Self::RequestTag(tag.to_owned()),
+            _ if let Some(provider) = provider(&lower) => Self::subject_of(provider),
             _ => {
                 return Err(Malformed(format!(
                     "the condition key {name:?} is not supported by this server"
                 )));
             }
         })
+    }
+
+    /// The key for the subjects of this issuer.
+    pub fn subject_of(issuer: &str) -> Self {
+        let provider = issuer.split_once("://").map_or(issuer, |(_, rest)| rest);
+        Self::Subject(provider.trim_end_matches('/').to_lowercase())
+    }
+
+    /// Whether its values are an account, or ARNs in one.
+    pub(crate) const fn names_account(&self) -> bool {
+        matches!(self, Self::PrincipalArn | Self::PrincipalAccount | Self::ResourceAccount)
+    }
+}
+
+/// The provider whose subject a key names ("Available keys for AWS OIDC federation", IAM user guide).
+fn provider(key: &str) -> Option<&str> {
+    match key.rsplit_once(':')? {
+        ("" | "aws" | "dynamodb" | "saml" | "sts", _) => None,
+        (provider, "sub")
+        | (provider @ "www.amazon.com", "user_id")
+        | (provider @ "graph.facebook.com", "id") => Some(provider),
+        _ => None,
     }
 }

@@ -7,15 +7,18 @@
 //! [`Rules`] are what is left of all policies for one action on one resource. Keep them: most have no conditions, and then
 //! deciding costs nothing.
 //!
-//! What this server cannot judge is refused when a document is read: operators, condition keys, kinds of principals.
+//! What this server cannot judge is refused when a document is read: operators, condition keys, kinds of principals. Only
+//! statements about other services may have such parts.
 //!
 //! IMPORTANT: the catalog stores documents as text. A document that one version has accepted, all later ones must accept.
 
+mod account;
 mod condition;
 mod document;
 mod key;
 mod pattern;
 mod principal;
+mod review;
 mod rules;
 mod statement;
 mod value;
@@ -23,11 +26,13 @@ mod value;
 use std::fmt;
 use std::sync::Arc;
 
+pub use account::{DEFAULT_ACCOUNT, in_default_account, is_account};
 pub use key::{Context, Key};
 pub use principal::Principal;
+pub use review::{Holder, Inadmissible};
 pub use rules::{Answer, Cause, Identity, Policies, Rules, Source, Verdict};
 
-use self::document::Document;
+use self::document::{Document, Effect};
 use self::statement::Statement;
 
 /// The most bytes of a document, white space included.
@@ -48,6 +53,7 @@ pub struct Policy(Arc<Checked>);
 
 struct Checked {
     text: String,
+    document: Document,
     statements: Vec<Arc<Statement>>,
 }
 
@@ -76,12 +82,26 @@ impl Policy {
     pub fn stored(text: &str, kind: Kind) -> Result<Self, Malformed> {
         let document = Document::read(text)?;
         let statements = statement::all(&document, kind)?;
-        Ok(Self(Arc::new(Checked { text: document.text(), statements })))
+        Ok(Self(Arc::new(Checked { text: document.text(), document, statements })))
     }
 
     /// The document without white space, and with its members in one order.
     pub fn text(&self) -> &str {
         &self.0.text
+    }
+
+    /// Whether any statement allows this action, on whatever resource.
+    pub fn has_allow_for(&self, action: &str) -> bool {
+        let action = action.to_lowercase();
+        self.0.statements.iter().any(|it| it.effect == Effect::Allow && it.has_action(&action))
+    }
+
+    /// Whether it has parts that nodes below feature level 14 cannot read.
+    pub fn is_extended(&self) -> bool {
+        self.0.statements.iter().any(|statement| {
+            statement.unread.is_some()
+                || statement.keys().any(|key| matches!(key, Key::Subject(_) | Key::ScaledService))
+        })
     }
 }
 

@@ -6,6 +6,8 @@ use crate::{Context, Key, Malformed};
 
 /// The parts of an ARN. The last may have colons.
 const ARN_PARTS: usize = 6;
+/// In the shape of an ARN, it stands for any name, label or id.
+pub(crate) const ANY_NAME: char = '#';
 
 /// Which characters mean more than themselves.
 #[derive(Clone, Copy)]
@@ -79,8 +81,32 @@ impl Pattern {
         Ok(())
     }
 
-    pub(crate) fn has_variables(&self) -> bool {
-        self.0.iter().any(|piece| matches!(piece, Piece::Variable { .. }))
+    /// Those of its variables.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &Key> {
+        self.0.iter().filter_map(|piece| match piece {
+            Piece::Variable { key, .. } => Some(key),
+            Piece::Plain(_) => None,
+        })
+    }
+
+    /// Whether it matches any text of a shape with [`ANY_NAME`], for some values of its variables.
+    fn can_match(&self, shape: &str) -> bool {
+        let shape: Vec<char> = shape.chars().collect();
+        // The places in the shape at which the rest of the pattern may go on, in order.
+        let mut places = vec![0];
+        for piece in &self.0 {
+            let Some(first) = places.first().copied() else { break };
+            places = match piece {
+                Piece::Variable { .. } | Piece::Plain(Token::Any) => {
+                    (first..=shape.len()).collect()
+                }
+                Piece::Plain(Token::One) => advanced(&places, &shape, None),
+                Piece::Plain(Token::Text(text)) => {
+                    text.chars().fold(places, |places, next| advanced(&places, &shape, Some(next)))
+                }
+            };
+        }
+        places.last() == Some(&shape.len())
     }
 
     pub(crate) fn matches(&self, text: &str, context: &dyn Context) -> bool {
@@ -114,6 +140,21 @@ impl Pattern {
         };
         self.0.iter().map(token).collect()
     }
+}
+
+/// The places in a shape after one more character; `None` is any.
+fn advanced(places: &[usize], shape: &[char], next: Option<char>) -> Vec<usize> {
+    let is_of_name = next.is_none_or(|it| it.is_ascii_alphanumeric() || "_.-:".contains(it));
+    let mut after = Vec::new();
+    for &at in places {
+        match shape.get(at).copied() {
+            Some(ANY_NAME) if is_of_name => after.extend([at, at + 1]),
+            Some(ANY_NAME) | None => {}
+            Some(wanted) => after.extend(next.is_none_or(|it| it == wanted).then_some(at + 1)),
+        }
+    }
+    after.dedup();
+    after
 }
 
 /// Goes back only to the last `*`, so the cost is at most the product of the lengths.
@@ -164,8 +205,15 @@ impl ArnPattern {
         text.splitn(ARN_PARTS, ':').enumerate().map(part).collect::<Result<_, _>>().map(Self)
     }
 
-    pub(crate) fn has_variables(&self) -> bool {
-        self.0.iter().any(Pattern::has_variables)
+    /// Those of its variables.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &Key> {
+        self.0.iter().flat_map(Pattern::keys)
+    }
+
+    /// Whether it matches any ARN of a shape with [`ANY_NAME`].
+    pub(crate) fn can_match(&self, shape: &str) -> bool {
+        let mut parts = shape.splitn(self.0.len(), ':');
+        self.0.iter().all(|pattern| parts.next().is_some_and(|part| pattern.can_match(part)))
     }
 
     pub(crate) fn matches(&self, arn: &str, context: &dyn Context) -> bool {

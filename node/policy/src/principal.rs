@@ -1,8 +1,6 @@
 //! Callers, and how resource policies name them.
 
-use crate::Malformed;
-
-const ACCOUNT_DIGITS: usize = 12;
+use crate::{Malformed, in_default_account, is_account};
 
 /// A caller, by all ARNs that stand for it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -10,6 +8,7 @@ pub struct Principal {
     own: String,
     role: Option<String>,
     root: String,
+    pub(crate) account: String,
 }
 
 /// How closely a statement names a caller.
@@ -24,7 +23,8 @@ impl Principal {
     /// The holder of an access key.
     pub fn user(account: &str, name: &str) -> Self {
         let own = format!("arn:aws:iam::{account}:user/{name}");
-        Self { own, role: None, root: format!("arn:aws:iam::{account}:root") }
+        let root = format!("arn:aws:iam::{account}:root");
+        Self { own, role: None, root, account: account.to_owned() }
     }
 
     /// The holder of temporary credentials.
@@ -47,18 +47,17 @@ impl Principal {
     }
 
     pub(crate) fn named_by(&self, name: &str) -> Option<Named> {
-        if name == "*" || name == self.own {
+        let is_named = |arn: &str| {
+            arn == name || in_default_account(arn, &self.account).is_some_and(|it| it == name)
+        };
+        if name == "*" || is_named(&self.own) {
             Some(Named::Directly)
-        } else if self.role() == Some(name) {
+        } else if self.role().is_some_and(is_named) {
             Some(Named::ByRole)
         } else {
-            (name == self.root).then_some(Named::ByAccount)
+            is_named(&self.root).then_some(Named::ByAccount)
         }
     }
-}
-
-pub(crate) fn is_account(text: &str) -> bool {
-    text.len() == ACCOUNT_DIGITS && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 /// Refuses what cannot name a caller.

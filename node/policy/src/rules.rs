@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use crate::document::Effect;
 use crate::principal::Named;
-use crate::statement::Statement;
-use crate::{Context, Policy, Principal};
+use crate::statement::{Resource, Statement};
+use crate::{Context, Policy, Principal, in_default_account};
 
 /// All policies that have a say.
 #[derive(Clone, Copy, Debug)]
@@ -36,6 +36,17 @@ pub enum Source {
     Session,
     /// That of the resource.
     Resource,
+}
+
+impl Source {
+    /// As the audit log has it.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Identity => "identity",
+            Self::Session => "session",
+            Self::Resource => "resource",
+        }
+    }
 }
 
 /// Whether a request is allowed.
@@ -70,7 +81,7 @@ pub struct Verdict<'a> {
 /// The statements that can apply to one caller, one action and one resource.
 #[derive(Debug)]
 pub struct Rules {
-    resource: String,
+    resource: Resource,
     denies: Vec<Rule>,
     /// Allow whatever the session's policy says.
     direct: Vec<Rule>,
@@ -100,7 +111,10 @@ impl Rules {
             Identity::Policy(policy) => Some(policy),
         };
         let mut rules = Self {
-            resource,
+            resource: Resource {
+                alias: in_default_account(&resource, &principal.account),
+                arn: resource,
+            },
             denies: Vec::new(),
             direct: Vec::new(),
             session: policies.session.map(|_| Vec::new()),
@@ -141,7 +155,13 @@ impl Rules {
 
     /// The resource that they are for.
     pub fn resource(&self) -> &str {
-        &self.resource
+        &self.resource.arn
+    }
+
+    /// The statements that would allow a request, if their conditions and variables matched it.
+    pub fn candidates(&self) -> impl Iterator<Item = Cause<'_>> {
+        let all = self.allows.iter().flatten().chain(&self.direct);
+        all.map(|rule| Cause { source: rule.source, statement: Some(&rule.statement.name) })
     }
 
     /// Decides one request.

@@ -8,13 +8,15 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use stator_admin::api::Throughput;
 use stator_model::StoreUri;
 
+mod access_key;
 mod admin;
 mod archive;
 mod recover;
 mod regions;
 mod sidecar;
 
-pub use admin::{AccessKeyCommand, Admin, AdminCommand, GrantOptions};
+pub use access_key::{AccessKeyCommand, GrantOptions, TrustOptions};
+pub use admin::{Admin, AdminCommand};
 pub use archive::{
     ArchiveCommand, BackupCommand, LostCluster, PutStore, RestoreCommand, StoreCommand,
 };
@@ -82,7 +84,7 @@ Examples:
 Then, with any access key:
   aws dynamodb list-tables --endpoint-url http://127.0.0.1:8000 --region us-east-1";
 
-const SERVE_EXAMPLES: &str = r#"A configuration with all that a node needs. It may also have advertise, tls, region, acceptedRegions, memory, repair,
+const SERVE_EXAMPLES: &str = r#"A configuration with all that a node needs. It may also have advertise, tls, region, account, acceptedRegions, memory, repair,
 streams, globalIndexes, intervals, maxStalenessMillis and shutdownDelaySeconds: docs/configuration.md says what they mean.
   cluster:
     id: "00112233445566778899aabbccddeeff"    # any, the same for all nodes
@@ -167,6 +169,9 @@ pub struct Dev {
     /// The AWS region to answer as, in ARNs and texts
     #[arg(long, default_value = "us-east-1", value_parser = region)]
     pub region: String,
+    /// The AWS account to answer as, in ARNs and policies
+    #[arg(long, default_value = stator_policy::DEFAULT_ACCOUNT, value_parser = account)]
+    pub account: String,
 
     /// Listen on addresses that other machines can reach, although anybody there may then read and
     /// change everything
@@ -253,6 +258,10 @@ impl Dev {
 /// This port, which no other machine reaches; any free one for 0.
 pub(crate) const fn loopback(port: u16) -> SocketAddr {
     SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), port)
+}
+
+pub(crate) fn account(text: &str) -> Result<String, &'static str> {
+    stator_policy::is_account(text).then(|| text.to_owned()).ok_or("12 digits, without hyphens")
 }
 
 /// Accepts the characters of AWS's regions only: a region becomes a part of ARNs and texts.

@@ -107,6 +107,9 @@ pub struct Config {
     /// The AWS region to answer as: `us-east-1`, if absent.
     #[serde(default = "region")]
     pub region: String,
+    /// The AWS account to answer as, the same on all nodes: `000000000000`, if absent. ARNs with that one always match, too.
+    #[serde(default = "default_account", deserialize_with = "account")]
+    pub account: String,
     /// The regions that clients may sign for; any if none is named.
     #[serde(default)]
     pub accepted_regions: Vec<String>,
@@ -292,6 +295,10 @@ impl Tls {
     }
 }
 
+fn default_account() -> String {
+    stator_policy::DEFAULT_ACCOUNT.to_owned()
+}
+
 fn region() -> String {
     "us-east-1".to_owned()
 }
@@ -333,4 +340,27 @@ fn cluster_id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<[u8; 16], D:
     }
 
     deserializer.deserialize_str(Id)
+}
+
+/// It needs quotes if it begins with 0, which YAML drops from a number.
+fn account<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    struct Account;
+
+    impl Visitor<'_> for Account {
+        type Value = String;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("12 digits in quotes")
+        }
+
+        fn visit_i64<E: serde::de::Error>(self, number: i64) -> Result<String, E> {
+            self.visit_str(&number.to_string())
+        }
+
+        fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<String, E> {
+            crate::cli::account(text).map_err(|_| E::invalid_value(Unexpected::Str(text), &self))
+        }
+    }
+
+    deserializer.deserialize_any(Account)
 }

@@ -38,7 +38,8 @@ use stator_admin::api::{Failure, Reset};
 use stator_catalog::AccessKey;
 pub use stator_coordinator::items::Sent;
 use stator_model::RemoteCluster;
-use stator_operation::{Reply, Request};
+use stator_operation::{Reply, Request, ServiceInfo, TableKeys};
+use stator_policy::DEFAULT_ACCOUNT;
 use stator_protocol::ApiError;
 use tokio::sync::Notify;
 
@@ -54,7 +55,6 @@ pub use runtime::runtime;
 use self::budget::Budget;
 use self::sidecars::Sidecars;
 use self::table_changes::TableChanges;
-use crate::ACCOUNT;
 use crate::config::Audit;
 use crate::lines::Lines;
 use crate::metrics::Metrics;
@@ -171,6 +171,8 @@ pub struct Edge<S> {
     table_changes: TableChanges,
     /// The regions that may be signed for; any if there are none. `None`: any credentials are accepted.
     signed_regions: Option<Vec<String>>,
+    /// The region and the account, for STS.
+    info: ServiceInfo,
     callers: Callers,
     /// The caller of requests whose credentials are neither checked nor known.
     anybody: Arc<Caller>,
@@ -207,8 +209,13 @@ impl<S: Service> Edge<S> {
             limits: Arc::new(limits),
             metrics,
             signed_regions: None,
-            callers: Callers::new(ACCOUNT),
-            anybody: Arc::new(Caller::unrestricted(ACCOUNT, "dev")),
+            info: ServiceInfo {
+                region: region.to_owned(),
+                account: DEFAULT_ACCOUNT.to_owned(),
+                keys: TableKeys::None,
+            },
+            callers: Callers::new(DEFAULT_ACCOUNT),
+            anybody: Arc::new(Caller::unrestricted(DEFAULT_ACCOUNT, "dev")),
             audit: Arc::default(),
             rejections: Arc::default(),
             healthy: format!("healthy: dynamodb.{region}.amazonaws.com "),
@@ -216,6 +223,17 @@ impl<S: Service> Edge<S> {
             sidecars: None,
             is_stopping: AtomicBool::new(false),
             stop: Notify::new(),
+        }
+    }
+
+    /// The same, but its callers are in this account.
+    #[must_use]
+    pub fn in_account(self, account: &str) -> Self {
+        Self {
+            info: ServiceInfo { account: account.to_owned(), ..self.info },
+            callers: Callers::new(account),
+            anybody: Arc::new(Caller::unrestricted(account, "dev")),
+            ..self
         }
     }
 

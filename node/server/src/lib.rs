@@ -31,6 +31,3 @@ mod reset;
 mod sidecar;
 mod slow;
 mod turns;
-
-/// The account that ARNs name: all zeros, as in DynamoDB Local.
-const ACCOUNT: &str = "000000000000";

@@ -21,7 +21,7 @@ struct Count {
 impl Lines {
     /// Whether one more line may be written now. After a while `sum_up` gets the number of those that were not. To be called on
     /// a runtime.
-    pub(crate) fn may_write(self: &Arc<Self>, sum_up: fn(u64)) -> bool {
+    pub(crate) fn may_write(self: &Arc<Self>, sum_up: impl FnOnce(u64) + Send + 'static) -> bool {
         let mut count = self.count();
         if count.written == MOST {
             count.left_out += 1;

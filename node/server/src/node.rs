@@ -319,7 +319,7 @@ impl Node {
 
     /// The name of a table of this cluster that a request names.
     pub(crate) fn name_of(&self, table: &TableReference) -> Option<String> {
-        table.local_name(&self.service).ok()?.map(str::to_owned)
+        table.local_name(&self.service).ok().map(str::to_owned)
     }
 
     /// Waits until the catalog or a replica here has changed, or for `limit`.

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use stator_access::{Allowed, Caller, Origin};
+use stator_access::{Allowed, Caller, Origin, Requester};
 use stator_operation::Operation;
 use stator_operation::permission::{Demand, Guard};
 use stator_policy::{Answer, Cause, Source, Verdict};
@@ -45,7 +45,8 @@ impl Permit {
     /// AccessDeniedException.
     pub(crate) fn forward(&self, region: &str) -> Result<(), ApiError> {
         let (spec, is_denied) = (self.operation.spec(), self.caller.is_restricted());
-        if self.audit.has(spec.kind, "") || self.audit.has_items() {
+        let is_audited = self.audit.has(spec.kind, "") || self.audit.has_items();
+        if is_audited || (is_denied && audit::may_write_denial(&self.caller)) {
             let answer = if is_denied { Answer::ImplicitDeny } else { Answer::Allow };
             let verdict =
                 Verdict { answer, cause: Cause { source: Source::Identity, statement: None } };
@@ -82,7 +83,9 @@ impl Guard for Permit {
     fn check(&self, demand: &Demand<'_>) -> Result<(), ApiError> {
         let is_audited = self.audit.has(demand.kind, demand.resource.table().unwrap_or_default());
         let allowed = self.caller.decide(demand, &self.origin, |verdict, resource| {
-            if is_audited {
+            if is_audited
+                || (verdict.answer != Answer::Allow && audit::may_write_denial(&self.caller))
+            {
                 self.write(demand.action, resource, verdict);
             }
         })?;
@@ -90,6 +93,14 @@ impl Guard for Permit {
             self.is_judged_each_time.store(true, Ordering::Relaxed);
         }
         Ok(())
+    }
+
+    fn is_legacy(&self) -> bool {
+        self.caller.is_legacy()
+    }
+
+    fn requester(&self) -> Option<String> {
+        Some(Requester::encode(&self.caller, &self.origin))
     }
 
     fn allows_caching(&self) -> bool {

@@ -40,7 +40,6 @@ use tracing_subscriber::EnvFilter;
 use self::around::{Around, Workers};
 use self::dev_certificate::DevCertificate;
 use self::signals::first_signal;
-use crate::ACCOUNT;
 use crate::admin;
 use crate::at_once::AtOnce;
 use crate::audit;
@@ -182,7 +181,7 @@ fn dev(options: &Dev) -> Result<(), StartError> {
     tracing::info!(version, data, admin = %around.admin.address(), "starting");
     let service = ServiceInfo {
         region: options.region.clone(),
-        account: ACCOUNT.to_owned(),
+        account: options.account.clone(),
         keys: stator_operation::TableKeys::Any,
     };
     cluster::check(&options.storage(), options.nodes)?;
@@ -204,7 +203,8 @@ fn dev(options: &Dev) -> Result<(), StartError> {
         let service = AtOnce::new(node, waited, true);
         let apart = workers.apart.clone();
         let [node] = &nodes;
-        let edge = Edge::new(service, &options.region, limits, metrics, apart);
+        let edge = Edge::new(service, &options.region, limits, metrics, apart)
+            .in_account(&options.account);
         let edge = Arc::new(edge.serving_sidecars(Arc::clone(node)));
         regions.map(|port| port.open(node)).transpose().map_err(StartError::Threads)?;
         node.work_by_itself(node::OwnStore::of(options));

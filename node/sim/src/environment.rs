@@ -424,6 +424,8 @@ impl Environment for Surroundings {
             | Noted::MemberMoved { .. }
             | Noted::RegionTrouble { .. }
             | Noted::JobWaits { .. }
+            | Noted::JobDenied { .. }
+            | Noted::PolicyWarning { .. }
             | Noted::Split { .. }
             | Noted::IndexRebuilt { .. }
             | Noted::TableFollows { .. } => {}

@@ -77,6 +77,12 @@ impl Layout<'_> {
         }
     }
 
+    /// A key of each kind that the export writes.
+    pub fn sample_keys(&self) -> [String; 4] {
+        let [files, summary] = [FILES, SUMMARY].map(|name| self.own(&format!("{name}.json")));
+        [self.started(), self.data(0), files, summary]
+    }
+
     /// The manifests and their checksums by key, in the order in which to write them: an export that
     /// has its summary is complete. `files` are in the order of their numbers, from 0.
     pub fn manifests(&self, summary: &Summary<'_>, files: &[Listed]) -> Vec<(String, Bytes)> {

@@ -9,10 +9,12 @@
 
 mod layout;
 mod manifest;
+mod provenance;
 mod read;
 mod write;
 
 pub use layout::{Layout, Summary, is_data};
 pub use manifest::{Checksum, ExportFolder};
+pub use provenance::{ExportedTable, Provenance};
 pub use read::{Fault, Reader, Row, Step};
 pub use write::{DataFile, NetChange};

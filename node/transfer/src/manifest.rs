@@ -10,7 +10,7 @@ use serde::Deserialize;
 use crate::layout::{FILES, STARTED, SUMMARY, is_data};
 
 /// The folder that holds all exports under a prefix.
-const EXPORTS: &str = "AWSDynamoDB";
+pub(crate) const EXPORTS: &str = "AWSDynamoDB";
 
 /// The folder of one export: empty, or with its last slash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

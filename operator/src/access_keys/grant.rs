@@ -2,12 +2,12 @@
 
 use kube::ResourceExt as _;
 use serde_json::json;
-use stator_admin::api::Grant;
+use stator_admin::api::{Assumers, Grant};
 use stator_policy::{Kind, Policy};
 
 use crate::kinds::{AccessKey, KeyPolicy};
 
-/// Actions that are about no table. They are allowed only if they are named without a wildcard: lists show the names of all tables.
+/// Actions that reach beyond the tables. That is allowed only if they are named without a wildcard: lists show the names of all tables.
 const WITHOUT_TABLE: [&str; 5] = [
     "dynamodb:DescribeEndpoints",
     "dynamodb:DescribeLimits",
@@ -34,6 +34,10 @@ pub(super) fn of(object: &AccessKey) -> Result<Grant, String> {
             .as_ref()
             .map(|end| end.0.as_millisecond().try_into().unwrap_or(0)),
         trust: None,
+        assumers: object.spec.assumable_by.clone().map(|it| Assumers {
+            names: it.access_keys,
+            session_tags: it.session_tags.unwrap_or_default(),
+        }),
     })
 }
 
@@ -86,6 +90,6 @@ mod tests {
         let problem =
             granted(json!({"document": r#"{"Statement": {"Effect": "Allow", "Resource": "*"}}"#}))
                 .unwrap_err();
-        assert_eq!(problem, "spec.policy: statement 1: it needs either Action or NotAction");
+        assert_eq!(problem, "spec.policy: statement 1: Missing required field Action");
     }
 }

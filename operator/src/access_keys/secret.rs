@@ -8,7 +8,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::{Api, ResourceExt as _};
 use stator_admin::api::{self, Grant, NewAccessKey, SecretKey};
 
-use super::{ACCOUNT, Outcome, PREFIX, Work};
+use super::{Outcome, PREFIX, Work};
 use crate::error::Error;
 use crate::kinds::{AccessKeyStatus, Reason, Rotation, Verdict};
 use crate::node_pool::{Key, REVOKE};
@@ -61,7 +61,7 @@ impl Work<'_> {
         }
         let (next_end, next_rotation) =
             (self.retire_all_but(&key.id).await?, period.map(|period| created + period));
-        status.principal_arn = Some(format!("arn:aws:iam::{ACCOUNT}:user/{own_name}"));
+        status.principal_arn = Some(self.arn("user"));
         (status.access_key_id, status.next_rotation) = (Some(key.id), next_rotation.map(Time));
         let verdict = Verdict::ready(
             Reason::KeyAccepted,
@@ -88,7 +88,7 @@ impl Work<'_> {
             let end = end_of(old, &self.grant, self.now + overlap);
             if end <= self.now
                 || self.is_revoked(&old.id)
-                || old.grant.as_ref().is_some_and(|it| it.trust.is_some())
+                || old.grant.as_ref().is_some_and(Grant::is_role)
             {
                 self.cluster.delete_access_key(&old.id).await?;
                 continue;

@@ -38,6 +38,9 @@ pub struct AccessKeySpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub service_accounts: Option<Vec<ServiceAccountName>>,
+    /// Applications with these other AccessKeys get temporary credentials by AssumeRole, and no Secret is written.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assumable_by: Option<AssumableBy>,
     /// With serviceAccounts: the ConfigMap that is written, for `envFrom`; the name of this object if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253), regex(pattern = NAME))]
@@ -76,6 +79,19 @@ pub struct KeyPolicy {
         inner(length(max = 64), regex(pattern = r"^dynamodb:[*a-zA-Z]+$"))
     )]
     pub actions: Option<Vec<String>>,
+}
+
+/// The callers of AssumeRole.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct AssumableBy {
+    /// The names of their AccessKeys, in this namespace.
+    #[schemars(length(max = 64), inner(length(max = 253), regex(pattern = NAME)))]
+    pub access_keys: Vec<String>,
+    /// The keys of the tags that they may give a session; none if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 50), inner(length(min = 1, max = 128)))]
+    pub session_tags: Option<Vec<String>>,
 }
 
 /// A ServiceAccount.
@@ -124,7 +140,8 @@ pub struct AccessKeyStatus {
     /// With serviceAccounts: the audience that their projected tokens need.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audience: Option<String>,
-    /// How the object is: Ready, Reconciling and Stalled.
+    /// How the object is: Ready, Reconciling and Stalled. PolicyWarning is there while a part of its policy can never match, and
+    /// Revoked says whether the annotation stator.dev/revoke-access-key has named a key.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
@@ -158,5 +175,15 @@ pub(super) const RULES: &[Rule] = &[
         field: ".spec.serviceAccounts",
         rule: "has(self.spec.serviceAccounts) == has(oldSelf.spec.serviceAccounts)",
         message: "serviceAccounts cannot be added or removed: make another AccessKey",
+    },
+    Rule {
+        field: ".spec.assumableBy",
+        rule: "!has(self.spec.assumableBy) || !has(self.spec.secretName) && !has(self.spec.rotation)",
+        message: "with assumableBy there is no Secret, so no secretName and no rotation",
+    },
+    Rule {
+        field: ".spec.assumableBy",
+        rule: "has(self.spec.serviceAccounts) || has(self.spec.assumableBy) == has(oldSelf.spec.assumableBy)",
+        message: "a key cannot become a role, or a role a key: make another AccessKey",
     },
 ];

@@ -73,6 +73,11 @@ pub struct NodePoolSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 32), regex(pattern = REGION))]
     pub region: Option<String>,
+    /// The AWS account of the database, so that policies from AWS match; "000000000000" if absent. ARNs with that one always match, too. A
+    /// change restarts the nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 12), regex(pattern = r"^[0-9]{12}$"))]
+    pub account: Option<String>,
     /// Opens the port 7100 of nodes to other regions, by the Service stator-regions. Global tables need it. To add or remove it restarts the
     /// nodes, one after the other.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -89,6 +89,7 @@ pub struct TableObjectStatus {
     #[serde(flatten)]
     pub scaled: ScaledTable,
     /// How the object is: Ready, Reconciling and Stalled; with autoScaling also ScalingActive, with point-in-time recovery BackupsHealthy.
+    /// PolicyWarning is there while a part of its policies can never match.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,

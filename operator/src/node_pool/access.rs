@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::api::DeleteParams;
+use kube::runtime::events::EventType;
 use kube::{Api, ResourceExt};
 use stator_admin::api::{NewAccessKey, SecretKey};
 use stator_admin_client::Client;
@@ -114,6 +115,15 @@ pub(super) async fn allow(
     let Old { good, ended } = sort(old, &noted.unwrap_or_default(), revoked, Timestamp::now());
     let text = (!good.is_empty()).then(|| serde_json::json!(good).to_string());
     notes.set((notes::OLD_KEYS, text.as_deref()), namespace, context).await?;
+    if let Some(id) = revoked
+        .filter(|id| notes.get(notes::REVOKED) != Some(id) && !ended.iter().any(|it| it == id))
+    {
+        let text = format!(
+            "{REVOKE} revokes nothing: {id} is no old key. If the Secret has it, delete the Secret"
+        );
+        context.record_event(pool, EventType::Warning, "NoSuchKey", &text).await;
+    }
+    notes.set((notes::REVOKED, revoked), namespace, context).await?;
     for id in ended {
         cluster.delete_access_key(&id).await?;
     }

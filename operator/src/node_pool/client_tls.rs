@@ -25,6 +25,8 @@ pub(super) async fn possible(
 ) -> Result<(NodePool, Option<Verdict>), Error> {
     let mut pool = pool.clone();
     let level = level.or_else(|| status.feature_level?.try_into().ok());
+    let without_account = level.and_then(|level| Feature::AWS_POLICIES.missing_at(level));
+    let without_account = without_account.filter(|_| pool.spec.account.take().is_some());
     let is_asked_for = pool.spec.client_tls.is_some() || pool.spec.audit.is_some();
     if let Some(too_old) =
         level.and_then(|level| Feature::POLICIES.missing_at(level)).filter(|_| is_asked_for)
@@ -33,12 +35,12 @@ pub(super) async fn possible(
         return Ok((pool, Some(too_old)));
     }
     let Some(name) = pool.spec.client_tls.as_ref().and_then(|tls| tls.secret_name.clone()) else {
-        return Ok((pool, None));
+        return Ok((pool, without_account));
     };
     let secret = secrets(&pool.namespace().unwrap_or_default(), context).get_opt(&name).await?;
     let files = secret.and_then(|secret| secret.data).unwrap_or_default();
     if files.contains_key("tls.crt") && files.contains_key("tls.key") {
-        return Ok((pool, None));
+        return Ok((pool, without_account));
     }
     // Nodes that serve go on as they are. Those that have TLS never go back to plain HTTP, and new ones never begin with it.
     if status.tls_endpoint.is_none() && level.is_some() {

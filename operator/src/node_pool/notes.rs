@@ -21,6 +21,8 @@ pub(super) const RESTARTED: &str = "stator.dev/restarted";
 pub(super) const REPLACED: &str = "stator.dev/replaced-node";
 /// Access keys that are in no Secret any more, as JSON: until when each is valid.
 pub(super) const OLD_KEYS: &str = "stator.dev/old-access-keys";
+/// The value of the pool's annotation `stator.dev/revoke-access-key` that was looked at last.
+pub(super) const REVOKED: &str = "stator.dev/revoked-access-key";
 /// The last recovery without a majority, as JSON: which nodes are gone, and how far it is.
 pub(super) const RECOVERY: &str = "stator.dev/recovery";
 

@@ -42,15 +42,20 @@ fn node_yaml(frame: Frame<'_>, set: &Set, region: &str, initial: &[String]) -> S
         json!({"certificate": format!("{CLIENT_TLS}/tls.crt"), "key": format!("{CLIENT_TLS}/tls.key"), "listen": listen})
     });
     let audit = frame.pool.spec.audit.as_ref().map(|audit| json!(audit));
+    let account = frame.pool.spec.account.as_ref().map(|account| json!(account));
     // JSON is YAML.
     let line = |(field, value): (&str, Option<Value>)| {
         Some(format!("{field}: {}\n", without_nulls(value?)))
     };
-    let more: String =
-        [("clientTls", tls), ("encryption", encryption::config(frame)), ("audit", audit)]
-            .into_iter()
-            .filter_map(line)
-            .collect();
+    let more: String = [
+        ("clientTls", tls),
+        ("encryption", encryption::config(frame)),
+        ("audit", audit),
+        ("account", account),
+    ]
+    .into_iter()
+    .filter_map(line)
+    .collect();
     format!(
         r#"cluster:
   id: "{id}"

@@ -45,6 +45,30 @@ spec:
           spec:
             description: What the application may do, and how it gets its credentials.
             properties:
+              assumableBy:
+                description: >-
+                  Applications with these other AccessKeys get temporary credentials by
+                  AssumeRole, and no Secret is written.
+                properties:
+                  accessKeys:
+                    description: The names of their AccessKeys, in this namespace.
+                    items:
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                      type: string
+                    maxItems: 64
+                    type: array
+                  sessionTags:
+                    description: The keys of the tags that they may give a session; none if absent.
+                    items:
+                      maxLength: 128
+                      minLength: 1
+                      type: string
+                    maxItems: 50
+                    type: array
+                required:
+                - accessKeys
+                type: object
               configMapName:
                 description: "With serviceAccounts: the ConfigMap that is written, for `envFrom`; the name of this object if absent."
                 maxLength: 253
@@ -152,7 +176,9 @@ spec:
                 description: "With serviceAccounts: the audience that their projected tokens need."
                 type: string
               conditions:
-                description: "How the object is: Ready, Reconciling and Stalled."
+                description: |-
+                  How the object is: Ready, Reconciling and Stalled. PolicyWarning is there while a part of its policy can never match, and
+                  Revoked says whether the annotation stator.dev/revoke-access-key has named a key.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API
@@ -230,6 +256,14 @@ spec:
         - fieldPath: .spec.serviceAccounts
           message: "serviceAccounts cannot be added or removed: make another AccessKey"
           rule: has(self.spec.serviceAccounts) == has(oldSelf.spec.serviceAccounts)
+        - fieldPath: .spec.assumableBy
+          message: with assumableBy there is no Secret, so no secretName and no rotation
+          rule: "!has(self.spec.assumableBy) || !has(self.spec.secretName) && !has(self.spec.rotation)"
+        - fieldPath: .spec.assumableBy
+          message: "a key cannot become a role, or a role a key: make another AccessKey"
+          rule: >-
+            has(self.spec.serviceAccounts) || has(self.spec.assumableBy) ==
+            has(oldSelf.spec.assumableBy)
     served: true
     storage: true
     subresources:

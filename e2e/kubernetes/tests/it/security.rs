@@ -7,7 +7,7 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
 use kube::ResourceExt as _;
-use kube::api::{DeleteParams, LogParams, PostParams};
+use kube::api::{DeleteParams, LogParams, Patch, PatchParams, PostParams};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use serde_json::{Value, json};
@@ -19,6 +19,8 @@ use crate::pool::nodes;
 
 /// The name by which clients outside know the database.
 const HOST: &str = "db.example.com";
+/// A resource that policies name by mistake.
+const ELSEWHERE: &str = "arn:aws:dynamodb:*:111122223333:table/*";
 
 fn object(kind: &str, name: &str, spec: &Value) -> Value {
     json!({"apiVersion": "stator.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec})
@@ -43,12 +45,14 @@ async fn applications_get_what_their_keys_allow_from_an_encrypted_database() {
             "clientService": {"type": "NodePort", "address": format!("{HOST}:443")},
             "audit": {"writes": ["notes"]},
             "defaultAccessKey": false,
+            "account": "123456789012",
         });
         let mut notes = table("notes");
         notes["spec"]["sseSpecification"] =
             json!({"enabled": true, "sseType": "KMS", "kmsMasterKeyId": "alias/cluster"});
-        let statement =
-            json!({"Effect": "Deny", "Principal": "*", "Action": "dynamodb:Scan", "Resource": "*"});
+        notes["spec"]["deletionProtectionEnabled"] = json!(true);
+        let resources = ["arn:aws:dynamodb:*:123456789012:table/notes", ELSEWHERE];
+        let statement = json!({"Effect": "Deny", "Principal": "*", "Action": "dynamodb:Scan", "Resource": resources});
         notes["spec"]["resourcePolicy"] =
             json!(json!({"Version": "2012-10-17", "Statement": statement}).to_string());
         let policy = json!({"tables": ["note*"], "actions": ["dynamodb:*"]});
@@ -82,6 +86,7 @@ async fn applications_get_what_their_keys_allow_from_an_encrypted_database() {
         with_a_service_account(namespace).await;
         from_outside(namespace).await;
         wrong_manifests(namespace, &pool).await;
+        warnings(namespace).await;
     })
     .await;
 }
@@ -236,4 +241,32 @@ async fn wrong_manifests(namespace: &Namespace, pool: &Value) {
             status.to_string().contains("`Statements`")
         })
         .await;
+}
+
+/// What does not do what it seems to is in the status.
+async fn warnings(namespace: &Namespace) {
+    let until_has = async |object, text: &str| {
+        namespace.until_status(object, text, |status| status.to_string().contains(text)).await;
+    };
+    until_has(("Table", "notes"), "can never match").await;
+    let policy = json!({"Statement": {"Effect": "Deny", "Action": "*", "Resource": ELSEWHERE}});
+    let spec = json!({"policy": {"document": policy.to_string()}, "assumableBy": {"accessKeys": ["shop"], "sessionTags": ["tenant"]}});
+    namespace.apply(&object("AccessKey", "tenant", &spec)).await.expect("it can be applied");
+    until_has(("AccessKey", "tenant"), "AssumeRole for arn:aws:iam::123456789012:role/tenant")
+        .await;
+    until_has(("AccessKey", "tenant"), "can never match").await;
+
+    let shop = namespace.until_ready("AccessKey", "shop").await.data;
+    let id = shop.pointer("/status/accessKeyId").and_then(Value::as_str).expect("it has a key");
+    for (id, reason) in [(&*format!("{id}X"), "NoSuchKey"), (id, "KeyRevoked")] {
+        let patch = Patch::Merge(
+            json!({"metadata": {"annotations": {"stator.dev/revoke-access-key": id}}}),
+        );
+        namespace
+            .ours("AccessKey")
+            .patch("shop", &PatchParams::default(), &patch)
+            .await
+            .expect("it can be annotated");
+        until_has(("AccessKey", "shop"), reason).await;
+    }
 }

@@ -28,7 +28,8 @@ fn statement(random: &mut Random, is_of_resource: bool) -> Value {
         "dynamodb:*Item",
         "dynamodb:PartiQL*",
         "dynamodb:Batch*",
-        "dynamodb:Transact*",
+        // It matches no action, so a resource policy with it is refused.
+        if is_of_resource { "dynamodb:Get*" } else { "dynamodb:Transact*" },
         "dynamodb:GetItem",
         "dynamodb:PutItem",
         "dynamodb:ConditionCheckItem",
@@ -43,6 +44,7 @@ fn statement(random: &mut Random, is_of_resource: bool) -> Value {
         format!("{ORDERS}*"),
         format!("{ORDERS}/index/*"),
         ORDERS.replace("orders", "carts"),
+        ORDERS.replace("orders", "*"),
     ];
     let keys: [(&str, &[&str]); 10] = [
         ("dynamodb:LeadingKeys", &["ada", "bob", "${aws:username}", "oslo"]),
@@ -76,13 +78,19 @@ fn statement(random: &mut Random, is_of_resource: bool) -> Value {
         ),
         (if random.one_in(8) { "NotResource" } else { "Resource" }, json!(random.pick(&resources))),
     ];
+    let mut conditions = Vec::new();
     if !random.one_in(5) {
         let (key, values) = random.pick(&keys);
         let values: Vec<_> = (0..=random.below(4)).map(|_| *random.pick(values)).collect();
-        fields.push(("Condition", json!({*random.pick(&operators): {*key: values}})));
+        conditions.push((*random.pick(&operators), json!({*key: values})));
     }
     if is_of_resource {
         fields.push(("Principal", json!({"AWS": random.pick(&["*", USER, "000000000000", "arn:aws:iam::000000000000:user/bob"])})));
+        // Without it, an Allow for `*` is refused.
+        conditions.push(("StringEquals", json!({"aws:PrincipalAccount": "000000000000"})));
+    }
+    if !conditions.is_empty() {
+        fields.push(("Condition", conditions.into_iter().collect()));
     }
     fields.into_iter().collect()
 }
@@ -116,7 +124,12 @@ fn question(demand: &Value, identity: &str, of_orders: Option<&str>) -> Question
     let words = |text: Value| {
         text.as_str().expect("values are words").split(' ').map(str::to_owned).collect()
     };
-    let general = [("aws:username", "ada"), ("aws:SecureTransport", "false")].into_iter();
+    let general = [
+        ("aws:username", "ada"),
+        ("aws:SecureTransport", "false"),
+        ("aws:PrincipalAccount", "000000000000"),
+    ]
+    .into_iter();
     let general = general
         .chain(is_of_orders.then_some(("aws:ResourceTag/team", "shop")))
         .map(|(key, it)| (key.to_owned(), json!(it)));
@@ -126,7 +139,7 @@ fn question(demand: &Value, identity: &str, of_orders: Option<&str>) -> Question
         session: None,
         resource_policy: of_orders.filter(|_| is_of_orders).and_then(|it| it.parse().ok()),
         action: format!("dynamodb:{action}"),
-        resource: if resource == "*" { resource } else { ORDERS.replace("orders", &resource) },
+        resource: ORDERS.replace("orders", &resource),
         context: keys
             .into_iter()
             .chain(general)
@@ -193,5 +206,5 @@ async fn a_node_serves_what_the_second_evaluator_allows_and_nothing_else() {
         "random-policies",
         &[("served", &served), ("denied", &denied), ("against_the_evaluator", &0), ("seed", &seed)],
     );
-    site.assert_quiet();
+    site.assert_quiet_except(&["resource policy: statement"]);
 }

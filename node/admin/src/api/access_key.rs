@@ -21,6 +21,12 @@ pub struct AccessKey {
     /// Absent for a key that may do everything for ever.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub grant: Option<Grant>,
+    /// That of its user or role.
+    #[serde(default)]
+    pub arn: String,
+    /// What does not work as it seems to.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A key that is to be accepted from now on. If there is one with its id, what is absent stays as it is.
@@ -30,13 +36,15 @@ pub struct NewAccessKey {
     /// What clients call `AWS_SECRET_ACCESS_KEY`. A new role gets a random one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret: Option<SecretKey>,
-    /// Who holds it, and what for. A new key without it may do everything for ever.
+    /// What it stands for, whole: a [`KeyChange`](super::KeyChange) changes single fields. A new key without it may do everything for ever.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub grant: Option<Grant>,
 }
 
 /// The feature level from which keys have a [`Grant`], and tables resource policies.
 pub const POLICIES_LEVEL: u32 = 11;
+/// That from which a cluster may have an account, and roles [`Assumers`].
+pub const AWS_POLICIES_LEVEL: u32 = 14;
 
 /// What an access key stands for.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,10 +65,30 @@ pub struct Grant {
     /// Makes it a role, which gives temporary credentials for these tokens.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trust: Option<Trust>,
+    /// Makes it a role, which gives temporary credentials to these callers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assumers: Option<Assumers>,
+}
+
+impl Grant {
+    /// Whether it gives temporary credentials, and signs nothing.
+    pub const fn is_role(&self) -> bool {
+        self.trust.is_some() || self.assumers.is_some()
+    }
+}
+
+/// The callers that may call AssumeRole.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+pub struct Assumers {
+    /// The names of their users and roles.
+    pub names: Vec<String>,
+    /// The keys of the tags that they may give a session.
+    pub session_tags: Vec<String>,
 }
 
 /// Tokens of an OpenID Connect provider.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Trust {
     /// Their `iss`.

@@ -53,6 +53,9 @@ pub struct Table {
     /// The same after that, if it ended at feature level 12 or above.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restored: Option<Restoring>,
+    /// What does not work as it seems to in its resource policies.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub policy_warnings: Vec<String>,
     /// How an object would declare it, if clients made it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spec: Option<TableSpec>,

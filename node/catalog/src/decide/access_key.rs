@@ -3,26 +3,21 @@
 use std::sync::Arc;
 
 use crate::access_key::ACCESS_KEYS;
-use crate::{AccessKeyCommand, Catalog, Change, Decision, FeatureLevel, Grant, Outcome, Refusal};
+use crate::{AccessKeyCommand, Catalog, Change, Decision, Outcome, Refusal};
 
 impl Catalog {
     pub(super) fn decide_access_key(
         &self,
         command: &AccessKeyCommand,
     ) -> Result<Decision, Refusal> {
-        let (level, needed) =
-            (self.meta().ok_or(Refusal::NotFormed)?.level, FeatureLevel::ACCESS_KEYS);
+        let level = self.meta().ok_or(Refusal::NotFormed)?.level;
         let change = match command {
-            AccessKeyCommand::Put(_) if level < needed => {
-                return Err(Refusal::LevelTooLow { level, needed });
+            AccessKeyCommand::Put { key, .. } if level < key.grant.level() => {
+                return Err(Refusal::LevelTooLow { level, needed: key.grant.level() });
             }
-            AccessKeyCommand::Put(key)
-                if key.grant != Grant::default() && level < FeatureLevel::POLICIES =>
-            {
-                return Err(Refusal::LevelTooLow { level, needed: FeatureLevel::POLICIES });
-            }
-            AccessKeyCommand::Put(key) => match self.access_key(key.id.as_str()) {
+            AccessKeyCommand::Put { key, replaces } => match self.access_key(key.id.as_str()) {
                 Some(known) if known == key => None,
+                known if known != replaces.as_ref() => return Err(Refusal::AccessKeyChanged),
                 None if self.access_keys().count() >= ACCESS_KEYS => {
                     return Err(Refusal::TooManyAccessKeys);
                 }
@@ -42,16 +37,22 @@ mod tests {
 
     use super::super::testing::formed;
     use super::*;
-    use crate::{AccessKey, AccessKeyId, Command, Secret};
+    use crate::{AccessKey, AccessKeyId, Command, FeatureLevel, Secret};
 
     fn put(number: usize, secret: &str) -> AccessKeyCommand {
         let (id, secret) =
             (AccessKeyId::new(format!("access-key-{number:05}")), Secret::new(secret));
-        AccessKeyCommand::Put(Arc::new(AccessKey::new(id.unwrap(), secret.unwrap())))
+        AccessKeyCommand::Put {
+            key: Arc::new(AccessKey::new(id.unwrap(), secret.unwrap())),
+            replaces: None,
+        }
     }
 
-    /// How many changes it comes to.
-    fn decide(catalog: &mut Catalog, command: AccessKeyCommand) -> Result<usize, Refusal> {
+    /// How many changes it comes to, if it was made from this catalog.
+    fn decide(catalog: &mut Catalog, mut command: AccessKeyCommand) -> Result<usize, Refusal> {
+        if let AccessKeyCommand::Put { key, replaces } = &mut command {
+            *replaces = catalog.access_key(key.id.as_str()).cloned();
+        }
         let decision = catalog.decide(&Command::AccessKey(command), UnixMillis(1))?;
         decision.changes.iter().for_each(|change| catalog.apply(change));
         Ok(decision.changes.len())
@@ -75,6 +76,14 @@ mod tests {
         }
         assert_eq!(decide(&mut catalog, delete()), Ok(1));
         assert_eq!(secret(&catalog), None);
+    }
+
+    #[test]
+    fn a_key_that_was_made_from_an_earlier_catalog_is_refused() {
+        let mut catalog = formed(FeatureLevel::ACCESS_KEYS);
+        let late = Command::AccessKey(put(1, "another-secret-of-it"));
+        assert_eq!(decide(&mut catalog, put(1, "sixteen-letters!")), Ok(1));
+        assert_eq!(catalog.decide(&late, UnixMillis(1)).err(), Some(Refusal::AccessKeyChanged));
     }
 
     #[test]

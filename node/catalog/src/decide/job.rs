@@ -112,10 +112,21 @@ impl Catalog {
             let oldest = self.jobs().find(|job| job.end.is_some());
             changes.extend(oldest.map(|job| Change::RemoveJob(job.id)));
         }
-        let NewJob { token, place, .. } = new.clone();
+        let NewJob { token, requester, place, .. } = new.clone();
+        let requester =
+            requester.filter(|_| self.check_level(true, FeatureLevel::AWS_POLICIES).is_ok());
         put(
             changes,
-            Job { id, token, table, place, task, progress: Progress::default(), end: None },
+            Job {
+                id,
+                token,
+                requester,
+                table,
+                place,
+                task,
+                progress: Progress::default(),
+                end: None,
+            },
         )
     }
 

@@ -5,12 +5,16 @@ use stator_model::UnixMillis;
 use stator_policy::{Kind, Policy};
 
 use super::{open, parse, seal};
-use crate::{AccessKey, AccessKeyId, Error, Grant, RecordKind, Secret, Trust};
+use crate::{
+    AccessKey, AccessKeyId, Assumers, Error, FeatureLevel, Grant, RecordKind, Secret, Trust,
+};
 
 const KIND: RecordKind = RecordKind::AccessKey;
 const PLAIN: u8 = 1;
 /// A version of its own: a program that knows no policies must not take the key for one that may do everything.
 const WITH_GRANT: u8 = 2;
+/// Its policy is a legacy one only if it says so, and it may have assumers.
+const WITH_ASSUMERS: u8 = 3;
 
 #[derive(Clone, PartialEq, prost::Message)]
 struct Key {
@@ -28,6 +32,18 @@ struct Key {
     expires: Option<u64>,
     #[prost(message, optional, tag = "6")]
     trust: Option<Provider>,
+    #[prost(bool, tag = "7")]
+    is_legacy: bool,
+    #[prost(message, optional, tag = "8")]
+    assumers: Option<AssumersRecord>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct AssumersRecord {
+    #[prost(string, repeated, tag = "1")]
+    names: Vec<String>,
+    #[prost(string, repeated, tag = "2")]
+    session_tags: Vec<String>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -43,7 +59,12 @@ struct Provider {
 }
 
 pub(crate) fn encode(key: &AccessKey) -> Bytes {
-    let Grant { name, policy, tags, expires, trust } = key.grant.clone();
+    let Grant { name, policy, is_legacy, tags, expires, trust, assumers } = key.grant.clone();
+    let version = match key.grant.level() {
+        FeatureLevel::ACCESS_KEYS => PLAIN,
+        FeatureLevel::POLICIES => WITH_GRANT,
+        _ => WITH_ASSUMERS,
+    };
     let message = Key {
         secret: key.secret.reveal().to_owned(),
         name,
@@ -56,19 +77,25 @@ pub(crate) fn encode(key: &AccessKey) -> Bytes {
             subjects,
             keys,
         }),
+        is_legacy: is_legacy && version == WITH_ASSUMERS,
+        assumers: assumers
+            .map(|Assumers { names, session_tags }| AssumersRecord { names, session_tags }),
     };
-    seal(if key.grant == Grant::default() { PLAIN } else { WITH_GRANT }, &message)
+    seal(version, &message)
 }
 
 pub(crate) fn decode(id: AccessKeyId, value: &[u8]) -> Result<AccessKey, Error> {
-    let message: Key = match open(KIND, value)? {
-        (PLAIN | WITH_GRANT, message) => parse(KIND, message)?,
+    let (version, message): (u8, Key) = match open(KIND, value)? {
+        (version @ (PLAIN | WITH_GRANT | WITH_ASSUMERS), message) => {
+            (version, parse(KIND, message)?)
+        }
         (version, _) => return Err(Error::UnknownVersion { record: KIND, version }),
     };
     let invalid = |field| Error::Field { record: KIND, field };
     let policy = message.policy.map(|text| Policy::stored(&text, Kind::Identity));
     let grant = Grant {
         name: message.name,
+        is_legacy: policy.is_some() && (message.is_legacy || version < WITH_ASSUMERS),
         policy: policy.transpose().map_err(|_| invalid("policy"))?,
         tags: message.tags.into_iter().collect(),
         expires: message.expires.map(UnixMillis),
@@ -78,6 +105,9 @@ pub(crate) fn decode(id: AccessKeyId, value: &[u8]) -> Result<AccessKey, Error> 
             subjects,
             keys,
         }),
+        assumers: message
+            .assumers
+            .map(|AssumersRecord { names, session_tags }| Assumers { names, session_tags }),
     };
     Ok(AccessKey { id, secret: Secret::new(message.secret).map_err(|_| invalid("secret"))?, grant })
 }
@@ -106,8 +136,10 @@ mod tests {
             tags: [("k".to_owned(), "v".to_owned())].into_iter().collect(),
             expires: Some(UnixMillis(7)),
             trust: Some(Trust { issuer, audience, subjects: vec!["s".to_owned()], keys }),
+            is_legacy: true,
+            assumers: None,
         };
-        let key =
+        let mut key =
             AccessKey { id: id.clone(), secret: Secret::new("sixteen-letters!").unwrap(), grant };
         let golden = [
             b"\x02\x0a\x10sixteen-letters!\x12\x04shop\x1a\x3e",
@@ -115,7 +147,17 @@ mod tests {
             b"\x22\x06\x0a\x01k\x12\x01v\x28\x07\x32\x0d\x0a\x01i\x12\x01a\x1a\x01s\x22\x02{}",
         ];
         assert_eq!(encode(&key), golden.concat());
-        assert_eq!(decode(id, &golden.concat()), Ok(key));
+        assert_eq!(decode(id.clone(), &golden.concat()).as_ref(), Ok(&key));
+
+        let assumers = Assumers { names: vec!["n".to_owned()], session_tags: vec!["t".to_owned()] };
+        for (is_legacy, assumers, more) in
+            [(false, None, &b""[..]), (true, Some(assumers), b"\x38\x01\x42\x06\x0a\x01n\x12\x01t")]
+        {
+            (key.grant.is_legacy, key.grant.assumers) = (is_legacy, assumers);
+            let golden = [b"\x03", &golden.concat()[1..], more].concat();
+            assert_eq!(encode(&key), golden);
+            assert_eq!(decode(id.clone(), &golden).as_ref(), Ok(&key));
+        }
     }
 
     #[test]
@@ -125,7 +167,7 @@ mod tests {
             assert_eq!(decode(id, bytes), Err(expected), "{bytes:?}");
         };
         check(b"", Error::Empty { record: KIND });
-        check(b"\x03", Error::UnknownVersion { record: KIND, version: 3 });
+        check(b"\x04", Error::UnknownVersion { record: KIND, version: 4 });
         check(b"\x01", Error::Field { record: KIND, field: "secret" });
         check(b"\x01\x0a\x05short", Error::Field { record: KIND, field: "secret" });
     }

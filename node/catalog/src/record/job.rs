@@ -38,6 +38,9 @@ struct Record {
     /// The record of the table.
     #[prost(bytes = "bytes", tag = "10")]
     table: Bytes,
+    /// From [`FeatureLevel::AWS_POLICIES`] on.
+    #[prost(string, optional, tag = "11")]
+    requester: Option<String>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -124,6 +127,7 @@ pub(crate) fn encode(job: &Job) -> Bytes {
     };
     let record = Record {
         token: job.token.clone(),
+        requester: job.requester.clone(),
         bucket,
         owner,
         prefix,
@@ -146,6 +150,7 @@ pub(crate) fn decode(id: JobId, value: &[u8]) -> Result<Job, Error> {
     Ok(Job {
         id,
         token: record.token,
+        requester: record.requester,
         table: Arc::new(table::decode(table_id, &record.table)?),
         place: Place { bucket: record.bucket, owner: record.owner, prefix: record.prefix },
         task: match (record.export, record.import) {

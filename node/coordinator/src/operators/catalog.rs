@@ -109,6 +109,7 @@ pub(super) fn refused(refusal: &Refusal) -> Failure {
         Refusal::NotFormed => (Reason::Unavailable, ": wait for the nodes that are to form it"),
         Refusal::TableInUse { .. }
         | Refusal::TableNotFound { .. }
+        | Refusal::AccessKeyChanged
         | Refusal::Region(RegionRefusal::Stale | RegionRefusal::UnderWay)
         | Refusal::Index(IndexRefusal::UnderWay) => (Reason::UnderWay, ": try again"),
         Refusal::NotOwner { owner: TableOwner::Api, .. } => {

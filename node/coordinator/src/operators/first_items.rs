@@ -11,6 +11,7 @@ use stator_model::{DEFAULT_STORE, UnixMillis};
 
 use super::backups;
 use super::stores::{cluster, in_time};
+use super::table::admit_policy;
 use crate::Environment;
 use crate::archive::{Source, Unrestorable, Wanted, find, lost};
 
@@ -28,6 +29,7 @@ pub(super) async fn new_table(
         false if declared.never_empty => None,
         false => last_backup(here, declared, &empty.name).await?,
     };
+    admit_policy(&empty.definition, &empty.name, source.as_ref().map(|it| &*it.table))?;
     let Some(source) = source else {
         let message = "the table has no source, and is not to begin empty";
         return if declared.never_empty { Err(unrestorable(message)) } else { Ok(empty) };

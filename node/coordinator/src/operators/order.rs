@@ -4,7 +4,10 @@ use std::fmt;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use stator_admin::api::{Command, DeclareTable, NewAccessKey, ReleaseTable, ScaleUnits, Split};
+use serde_json::json;
+use stator_admin::api::{
+    Command, DeclareTable, KeyChange, NewAccessKey, ReleaseTable, ScaleUnits, SecretKey, Split,
+};
 
 use super::{ArchiveOrder, RegionOrder};
 
@@ -19,7 +22,9 @@ pub enum Order {
     /// The table of this name, or an index of it, is to have other units.
     ScaleTable(String, ScaleUnits),
     /// The access key of this id is to be accepted.
-    PutAccessKey(String, NewAccessKey),
+    PutAccessKey(String, Box<NewAccessKey>),
+    /// Some fields of the access key of this id are to be changed.
+    ChangeAccessKey(String, Box<KeyChange>),
     /// The access key of this id is to be accepted no more.
     DeleteAccessKey(String),
     /// Something about object stores, backups or restores.
@@ -46,16 +51,26 @@ impl fmt::Display for Order {
             }
             Self::ReleaseTable(name, release) => write!(f, "table {name:?}: {release:?}"),
             Self::ScaleTable(name, units) => write!(f, "table {name:?}: {units:?}"),
-            Self::PutAccessKey(id, NewAccessKey { grant: None, .. }) => {
-                write!(f, "access key {id:?} is to be accepted")
+            Self::PutAccessKey(id, new) => {
+                write!(f, "access key {id:?} is to be accepted")?;
+                new.grant.as_ref().map_or(Ok(()), |grant| {
+                    let (name, policy) =
+                        (grant.name.as_ref().unwrap_or(id), grant.policy.as_deref());
+                    write!(f, " as {name:?}, for {}", policy.unwrap_or("everything"))?;
+                    grant
+                        .assumers
+                        .as_ref()
+                        .map_or(Ok(()), |it| write!(f, ", assumable by {}", json!(it)))
+                })
             }
-            Self::PutAccessKey(id, NewAccessKey { grant: Some(grant), .. }) => {
-                let (name, policy) = (grant.name.as_ref().unwrap_or(id), grant.policy.as_deref());
-                write!(
-                    f,
-                    "access key {id:?} is to be accepted as {name:?}, for {}",
-                    policy.unwrap_or("everything")
-                )
+            Self::ChangeAccessKey(id, change) => {
+                let secret = change.secret.as_ref().map(|_| SecretKey("(new)".to_owned()));
+                let mut fields = json!(KeyChange { secret, ..KeyChange::clone(change) });
+                let unchanged = json!(KeyChange::default());
+                if let Some(fields) = fields.as_object_mut() {
+                    fields.retain(|name, value| unchanged.get(name) != Some(value));
+                }
+                write!(f, "access key {id:?} is to be changed: {fields}")
             }
             Self::DeleteAccessKey(id) => write!(f, "access key {id:?} is to be accepted no more"),
             Self::Backups(order) => order.fmt(f),
@@ -86,7 +101,7 @@ impl Order {
 
 #[cfg(test)]
 mod tests {
-    use stator_admin::api::{Fate, Id, Lead, SecretKey};
+    use stator_admin::api::{Fate, Id, Lead};
     use stator_model::{NodeId, PartitionId};
 
     use super::*;
@@ -112,7 +127,10 @@ mod tests {
                 Order::DeclareTable("tab".to_owned(), Box::new(table)),
                 &*format!(r#"{{"declareTable":["tab",{declared}]}}"#),
             ),
-            (Order::PutAccessKey("k".to_owned(), new), r#"{"putAccessKey":["k",{"secret":"s"}]}"#),
+            (
+                Order::PutAccessKey("k".to_owned(), new.into()),
+                r#"{"putAccessKey":["k",{"secret":"s"}]}"#,
+            ),
             (Order::DeleteAccessKey("k".to_owned()), r#"{"deleteAccessKey":"k"}"#),
             (
                 Order::Backups(ArchiveOrder::DeleteStore("s".to_owned())),
@@ -128,8 +146,11 @@ mod tests {
     #[test]
     fn no_log_has_a_secret() {
         let new = NewAccessKey { secret: Some(SecretKey("a secret word".to_owned())), grant: None };
-        let order = Order::PutAccessKey("k".to_owned(), new);
+        let order = Order::PutAccessKey("k".to_owned(), new.into());
         assert!(!format!("{order} {order:?}").contains("a secret word"));
+        let change = serde_json::from_str(r#"{"secret": "a secret word"}"#).expect("is read");
+        let order = Order::ChangeAccessKey("k".to_owned(), change);
+        assert_eq!(order.to_string(), r#"access key "k" is to be changed: {"secret":"(new)"}"#);
         let store = r#"{"spec": {"uri": ""}, "credentials": {"A": "a secret word"}, "keyRing": {"1": "a secret word"}}"#;
         let order =
             ArchiveOrder::PutStore("s".to_owned(), serde_json::from_str(store).expect("is read"));

@@ -5,7 +5,7 @@ use std::num::NonZeroU32;
 use stator_admin::DeclaredTable;
 use stator_admin::api::{DeclareTable, Failure, Fate, Reason, ReleaseTable};
 use stator_catalog::{Catalog, Claim, Command, Refusal};
-use stator_model::{DEFAULT_STORE, TableOwner, TableStatus};
+use stator_model::{DEFAULT_STORE, TableDefinition, TableDescription, TableOwner, TableStatus};
 
 use super::archive::invalid;
 use super::{TableOrder, refused, stores};
@@ -54,6 +54,7 @@ fn declare(
     }
     let claim = Claim::Object { object: object.clone(), table: table.id, adopt: *adopt };
     let owner = claim.owner_of(table).map_err(|refusal| refused(&refusal))?;
+    admit_policy(&wanted.definition, &name, Some(table))?;
     let partitions = catalog.partitions_of(table.id).len();
     let update = compare(wanted, table, partitions).map_err(|mismatch| {
         let message = format!(
@@ -65,6 +66,16 @@ fn declare(
         return Ok(None);
     }
     Ok(Some(Command::UpdateTable { name, claim, update: update.into() }))
+}
+
+/// Refuses a policy that AWS would refuse, unless the table or the source of its restore has it already.
+pub(super) fn admit_policy(
+    wanted: &TableDefinition,
+    name: &str,
+    stored: Option<&TableDescription>,
+) -> Result<(), Failure> {
+    let admitted = wanted.settings.policies.admit(name, stored.map(|it| &it.settings.policies));
+    admitted.map_err(|why| Failure::new(Reason::BadRequest, format!("spec.resourcePolicy: {why}")))
 }
 
 /// What is to be decided so that a table is not this object's any more; `None` if it is not.

@@ -17,6 +17,7 @@ use stator_model::{
 use stator_operation::transfer::job_arn;
 use stator_transfer::{DataFile, Layout, NetChange, Summary};
 
+use super::rights::Rights;
 use super::{Noting, Stop, place};
 use crate::{Environment, archive};
 
@@ -39,6 +40,9 @@ pub(super) async fn run(
     let layout = Layout { prefix: job.place.prefix.as_deref(), id: &id, format, extent };
     if opened.is_archive(&layout.started()) {
         return Err(place::denied("S3Prefix lies in the archive of a cluster".to_owned()));
+    }
+    if let Some(rights) = Rights::of(here, job)? {
+        rights.check_export(&layout.sample_keys())?;
     }
     let store = archive::store(here, DEFAULT_STORE)?;
     let period = match noted.progress.period {

@@ -17,6 +17,7 @@ use stator_operation::transfer::checked_item;
 use stator_transfer::{Checksum, Reader, Row, Step, is_data};
 
 use super::bad_rows::BadRows;
+use super::rights::Rights;
 use super::{Noting, Stop, completeness, place};
 use crate::archive::{self, Backoff};
 use crate::{Environment, leader_of};
@@ -45,6 +46,9 @@ pub(super) async fn run(
     let mut objects =
         listed.map_err(|error| if is_first { place::at_first(error) } else { error.into() })?;
     objects.retain(|it| it.name.starts_with(prefix) && !opened.is_archive(&it.name));
+    if let Some(rights) = Rights::of(here, job)? {
+        rights.check_import(&*opened.bucket, &objects).await?;
+    }
     let checksums = completeness::checksums(&*opened.bucket, prefix, &objects).await?;
     objects.retain(|it| is_data(&it.name));
     if objects.is_empty() && is_first {

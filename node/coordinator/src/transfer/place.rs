@@ -31,7 +31,7 @@ impl Opened {
 
 pub(super) async fn open(here: &impl Environment, place: &Place) -> Result<Opened, Stop> {
     let account = &here.service().account;
-    if place.owner.as_ref().is_some_and(|owner| owner != account) {
+    if place.owner.as_ref().is_some_and(|owner| !here.service().has_account(owner)) {
         return Err(denied(format!("S3BucketOwner must be {account}, or be left out")));
     }
     let (folders, others): (Vec<_>, Vec<_>) =

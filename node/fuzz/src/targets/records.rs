@@ -126,7 +126,10 @@ pub(crate) fn catalog_seeds() -> Vec<Vec<u8>> {
 fn access_key() -> Option<Command> {
     let id = AccessKeyId::new("shop-application").ok()?;
     let secret = Secret::new("sixteen-letters!").ok()?;
-    Some(Command::AccessKey(AccessKeyCommand::Put(Arc::new(AccessKey::new(id, secret)))))
+    Some(Command::AccessKey(AccessKeyCommand::Put {
+        key: Arc::new(AccessKey::new(id, secret)),
+        replaces: None,
+    }))
 }
 
 fn tables() -> impl Iterator<Item = Command> {

@@ -41,6 +41,8 @@ pub struct Job {
     pub id: JobId,
     /// `ClientToken`.
     pub token: Option<String>,
+    /// The caller whose rights it has, as `stator_access` writes it; `None` if it began below feature level 14.
+    pub requester: Option<String>,
     /// The table, as it was when the job began.
     pub table: Arc<TableDescription>,
     /// Where its files are.

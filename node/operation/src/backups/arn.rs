@@ -72,7 +72,7 @@ impl BackupReference {
     /// # Errors
     /// AccessDeniedException for the backup of another account.
     pub(super) fn is_local(&self, service: &ServiceInfo) -> Result<bool, ApiError> {
-        let arn = Arn::parse(&self.given).filter(|arn| arn.account == service.account);
+        let arn = Arn::parse(&self.given).filter(|arn| service.has_account(arn.account));
         Ok(arn.ok_or_else(ApiError::access_denied)?.region == service.region)
     }
 
@@ -86,8 +86,9 @@ impl BackupReference {
         service: &ServiceInfo,
     ) -> Result<&'a Arc<Backup>, ApiError> {
         self.is_local(service)?;
-        let is_named =
-            |it: &&Arc<Backup>| *service.backup_arn(&it.table.name, it.id) == *self.given;
+        let is_named = |it: &&Arc<Backup>| {
+            service.is_same_arn(&self.given, &service.backup_arn(&it.table.name, it.id))
+        };
         catalog.backup(self.id).filter(is_named).ok_or_else(|| self.not_found())
     }
 

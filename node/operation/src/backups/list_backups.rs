@@ -67,7 +67,7 @@ impl Choice for TypeFilter {
 /// A ListBackups request, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
-    table: Option<TableReference>,
+    pub(crate) table: Option<TableReference>,
     limit: usize,
     from: Option<UnixMillis>,
     before: Option<UnixMillis>,
@@ -108,7 +108,7 @@ impl Input {
     pub fn reply(&self, catalog: &Catalog, service: &ServiceInfo) -> Result<Reply, ApiError> {
         let table = self.table.as_ref().map(|table| table.local_name(service)).transpose()?;
         let mut rest = catalog.backups().filter(|backup| {
-            table.is_none_or(|name| name == Some(&backup.table.name)) && self.lists(backup)
+            table.is_none_or(|name| name == backup.table.name) && self.lists(backup)
         });
         let page: Vec<_> = rest.by_ref().take(self.limit).collect();
         let last = rest.next().and(page.last());

@@ -95,7 +95,8 @@ impl Input {
                 }
             }
             SourceReference::PointInTime(reference, moment) => {
-                let local = reference.local_name(service).map_err(|_| ApiError::not_the_owner())?;
+                let local =
+                    reference.name_if_local(service).map_err(|_| ApiError::not_the_owner())?;
                 self.check_region(local.is_some())?;
                 let table = created(catalog, service, reference)?;
                 match table.archiving.and_then(|it| it.recovery_enabled) {

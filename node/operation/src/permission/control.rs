@@ -4,7 +4,7 @@ use stator_model::Tags;
 use stator_protocol::ApiError;
 
 use super::{Facts, Judge, Resource};
-use crate::backups::restore::SourceReference;
+use crate::backups::restore::{self, SourceReference};
 use crate::transfer::Start;
 use crate::update_table::ReplicaUpdate;
 use crate::{
@@ -13,6 +13,17 @@ use crate::{
 };
 
 type Checked = Result<(), ApiError>;
+
+/// What a restore needs on its new table ("Using IAM with DynamoDB backup and restore", developer guide).
+const OF_RESTORED: [&str; 7] = [
+    "dynamodb:Scan",
+    "dynamodb:Query",
+    "dynamodb:UpdateItem",
+    "dynamodb:PutItem",
+    "dynamodb:GetItem",
+    "dynamodb:DeleteItem",
+    "dynamodb:BatchWriteItem",
+];
 
 impl Judge<'_> {
     /// Judges a request that is not about items.
@@ -34,7 +45,12 @@ impl Judge<'_> {
             }
             Request::DescribeTable(input) => table(input.table()),
             Request::DeleteTable(input) => table(input.table()),
-            Request::ListTables(_) => Resource::None,
+            Request::ListTables(_) | Request::BackupLook(BackupLook::ListBackups(_))
+                if self.guard.is_legacy() =>
+            {
+                Resource::None
+            }
+            Request::ListTables(_) => Resource::Table("*"),
             Request::Alter(alteration) => return self.alteration(action, alteration),
             Request::Look(look) => of_look(look),
             Request::BackupChange(BackupChange::UpdateContinuousBackups(input)) => {
@@ -45,11 +61,7 @@ impl Judge<'_> {
                 Resource::of_arn(input.backup.given())
             }
             Request::BackupChange(BackupChange::Restore(input)) => {
-                self.plain(action, Resource::Table(input.target()))?;
-                match &input.source {
-                    SourceReference::Backup(backup) => Resource::of_arn(backup.given()),
-                    SourceReference::PointInTime(source, _) => table(source),
-                }
+                return self.restore(action, input);
             }
             Request::BackupLook(BackupLook::DescribeContinuousBackups(input)) => {
                 table(&input.table)
@@ -57,7 +69,9 @@ impl Judge<'_> {
             Request::BackupLook(BackupLook::DescribeBackup(input)) => {
                 Resource::of_arn(input.backup.given())
             }
-            Request::BackupLook(BackupLook::ListBackups(_)) => Resource::None,
+            Request::BackupLook(BackupLook::ListBackups(input)) => {
+                Resource::Other(input.table.as_ref().map_or("*", TableReference::name), "backup/*")
+            }
             Request::Transfer(start) => match &**start {
                 Start::Export(input) => table(&input.table),
                 Start::Import(input) => table(input.table()),
@@ -85,6 +99,16 @@ impl Judge<'_> {
             }
         };
         self.ask(action, Resource::Stream(stream.table(), stream.label()), &Facts::default())
+    }
+
+    fn restore(self, action: &'static str, input: &restore::Input) -> Checked {
+        let source = match &input.source {
+            SourceReference::Backup(backup) => Resource::of_arn(backup.given()),
+            SourceReference::PointInTime(source, _) => table(source),
+        };
+        self.plain(action, source)?;
+        let of_target: &[_] = if self.guard.is_legacy() { &[action] } else { &OF_RESTORED };
+        of_target.iter().try_for_each(|action| self.plain(action, Resource::Table(input.target())))
     }
 
     fn alteration(self, action: &'static str, alteration: &Alteration) -> Checked {
@@ -136,7 +160,7 @@ impl Judge<'_> {
     }
 }
 
-/// By its name alone: an ARN of another region or account finds no table later.
+/// By its name alone: an ARN of another region or account is refused later.
 fn table(reference: &TableReference) -> Resource<'_> {
     Resource::Table(reference.name())
 }

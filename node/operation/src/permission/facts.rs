@@ -80,6 +80,8 @@ impl<'a> Facts<'a> {
             | Key::TokenIssueTime
             | Key::UserName
             | Key::UserId
+            | Key::ScaledService
+            | Key::Subject(_)
             | Key::PrincipalTag(_) => Vec::new(),
         }
     }

@@ -44,7 +44,7 @@ impl StreamReference {
     /// The name of its table, if that can be one of this cluster.
     pub(super) fn local_table(&self, service: &ServiceInfo) -> Option<&str> {
         let (name, (_, end)) = (self.table(), self.name);
-        (*self.given.get(..end)? == service.table_arn(name)).then_some(name)
+        service.is_same_arn(self.given.get(..end)?, &service.table_arn(name)).then_some(name)
     }
 
     /// The stream's label.

@@ -150,7 +150,9 @@ impl Describe {
         match &self.wanted {
             Wanted::One { arn, table, id } => {
                 table.local_name(service)?;
-                match id.and_then(|id| catalog.job(id)).filter(|job| job_arn(job, service) == *arn)
+                match id
+                    .and_then(|id| catalog.job(id))
+                    .filter(|job| service.is_same_arn(arn, &job_arn(job, service)))
                 {
                     Some(job) => Ok(described(&shown(job, catalog), service)),
                     None if self.is_export => Err(ApiError::export_not_found(arn)),
@@ -160,8 +162,8 @@ impl Describe {
             Wanted::Page { table, limit, before } => {
                 let name = table.as_ref().map(|table| table.local_name(service)).transpose()?;
                 // The exports of a deleted table are no longer found by its ARN; its import is.
-                let is_of = |job: &Job, name: Option<&str>| {
-                    name == Some(&job.table.name)
+                let is_of = |job: &Job, name: &str| {
+                    name == job.table.name
                         && (!self.is_export || catalog.table(&job.table.id).is_some())
                 };
                 let jobs = catalog.jobs().rev().map(|job| &**job).filter(|job| {

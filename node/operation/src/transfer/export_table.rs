@@ -165,7 +165,7 @@ impl Input {
         service: &ServiceInfo,
         occasion: Occasion,
     ) -> Result<JobCommand, ApiError> {
-        let table = self.table.local_name(service)?.ok_or_else(|| self.not_found())?.to_owned();
+        let table = self.table.local_name(service)?.to_owned();
         // The end of the current second, so that the export has all that was written before the request.
         let to = self.until.unwrap_or(UnixMillis(occasion.now.whole_second().0 + 1000));
         let extent = match self.since {
@@ -174,7 +174,12 @@ impl Input {
         };
         let (format, is_typed, is_timed) = (self.format, self.is_typed, self.until.is_some());
         Ok(JobCommand::Export {
-            new: NewJob { token: self.token.clone(), place: self.place.clone(), tag: occasion.tag },
+            new: NewJob {
+                token: self.token.clone(),
+                requester: occasion.requester,
+                place: self.place.clone(),
+                tag: occasion.tag,
+            },
             table,
             export: Export { format, extent, is_typed, is_timed },
             shortest: occasion.shortest_period,

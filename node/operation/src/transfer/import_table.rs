@@ -203,9 +203,9 @@ impl Input {
         service: &ServiceInfo,
         occasion: Occasion,
     ) -> Result<JobCommand, ApiError> {
-        let Occasion { tag, random, partitions, .. } = occasion;
+        let Occasion { tag, random, partitions, requester, .. } = occasion;
         Ok(JobCommand::Import {
-            new: NewJob { token: self.token.clone(), place: self.place.clone(), tag },
+            new: NewJob { token: self.token.clone(), requester, place: self.place.clone(), tag },
             table: self.table.clone().new_table(service, random, partitions)?.into(),
             import: self.import.clone(),
         })

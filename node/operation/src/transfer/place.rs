@@ -1,6 +1,7 @@
 //! The members that both exports and imports have: the bucket and the token.
 
 use stator_model::transfer::Place;
+use stator_policy::is_account;
 use stator_protocol::ApiError;
 
 use super::invalid_request;
@@ -36,8 +37,6 @@ impl PlaceMembers {
             }
             violations.length(&path, bucket, 0, 255);
         }
-        let is_account =
-            |owner: &str| owner.len() == 12 && owner.bytes().all(|it| it.is_ascii_digit());
         if let Some(owner) = owner.as_ref().filter(|owner| !is_account(owner)) {
             let pattern = "satisfy regular expression pattern: [0-9]{12}";
             violations.add(owner, format!("{within}s3BucketOwner"), pattern);

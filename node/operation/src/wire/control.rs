@@ -21,6 +21,8 @@ pub struct ControlRequest {
     pub operation: Operation,
     /// The body of the request, unread.
     pub body: Bytes,
+    /// Of an export or an import: see [`Guard::requester`](crate::permission::Guard::requester).
+    pub requester: Option<String>,
 }
 
 /// What came of it.
@@ -48,6 +50,8 @@ struct RequestMessage {
     operation: String,
     #[prost(bytes = "bytes", tag = "3")]
     body: Bytes,
+    #[prost(string, optional, tag = "4")]
+    requester: Option<String>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -138,6 +142,7 @@ impl ControlRequest {
             remaining_micros: u64::try_from(self.remaining.as_micros()).unwrap_or(u64::MAX),
             operation: spec.map_or("", |spec| spec.label()).to_owned(),
             body: self.body.clone(),
+            requester: self.requester.clone(),
         })
     }
 
@@ -161,6 +166,7 @@ impl ControlRequest {
             remaining: Duration::from_micros(message.remaining_micros).min(LONGEST),
             operation: spec.ok_or(Error::Field("operation"))?.operation,
             body: message.body,
+            requester: message.requester,
         })
     }
 }
@@ -206,6 +212,7 @@ mod tests {
     #[test]
     fn a_request_is_these_bytes_for_ever() {
         let request = ControlRequest {
+            requester: None,
             remaining: Duration::from_micros(300),
             operation: Operation::DeleteTable,
             body: Bytes::from_static(b"{}"),

@@ -6,6 +6,7 @@ use std::sync::Mutex;
 use stator_catalog::Catalog;
 use stator_operation::permission::{Demand, Guard, Judge, Resource};
 use stator_operation::{OPERATIONS, OperationSpec, Request, ServiceInfo, TableKeys};
+use stator_policy::{DEFAULT_ACCOUNT, Holder, Kind, Policy};
 use stator_protocol::{ApiError, Service};
 
 use crate::session;
@@ -40,6 +41,7 @@ impl Guard for Recorder {
         actions.insert(demand.action.trim_start_matches("dynamodb:").to_owned());
         let kind = match demand.resource {
             Resource::None => "none",
+            Resource::Foreign(arn) => arn,
             Resource::Table(_) => "table",
             Resource::Index(..) => "index",
             Resource::Stream(..) => "stream",
@@ -75,6 +77,21 @@ fn documented() -> BTreeMap<String, Needs> {
         }
     }
     all
+}
+
+#[test]
+fn the_review_of_policies_knows_each_action_of_the_page() {
+    for action in documented().into_values().flat_map(|(actions, _)| actions) {
+        let action = if action.contains(':') { action } else { format!("dynamodb:{action}") };
+        let text = format!(
+            r#"{{"Statement": {{"Effect": "Deny", "Action": "{action}", "Resource": "*"}}}}"#
+        );
+        let policy = Policy::parse(&text, Kind::Identity).unwrap();
+        assert_eq!(
+            policy.warnings(Holder::Identity { issuer: None }, "r", DEFAULT_ACCOUNT),
+            [""; 0]
+        );
+    }
 }
 
 #[test]

@@ -286,7 +286,7 @@ impl World {
     fn alter(&mut self, alteration: &Alteration) -> Result<Reply, ApiError> {
         let command = alteration.validate(&self.catalog, &self.service)?;
         let name = alteration.table().local_name(&self.service)?;
-        let before = name.and_then(|name| self.catalog.table_by_name(name)).cloned();
+        let before = self.catalog.table_by_name(name).cloned();
         let outcome = self.decide(&command).map_err(|refusal| alteration.refused(&refusal))?;
         let Outcome::Updated(table) = outcome else {
             panic!("not an outcome of UpdateTable: {outcome:?}");
@@ -479,7 +479,7 @@ impl World {
     }
 
     fn find(&self, table: &TableReference) -> Option<&Arc<TableDescription>> {
-        self.catalog.table_by_name(table.local_name(&self.service).ok()??)
+        self.catalog.table_by_name(table.local_name(&self.service).ok()?)
     }
 
     fn describe(&self, table: &Arc<TableDescription>) -> DescribedTable {

@@ -1,5 +1,7 @@
 //! The evaluator against the cases of AWS's documentation, and against a second one that shares no code with it.
 
+mod review;
+
 use std::borrow::Cow;
 
 use serde_json::{Value, json};
@@ -106,7 +108,7 @@ fn errors_say_what_is_wrong_and_where() {
         Policy::parse(&text, Kind::Identity).expect_err("it is none").to_string()
     };
     assert!(error(r#""Resources": "*""#).contains("unknown field `Resources`"));
-    assert!(error(r#""Resources": "*""#).contains("at line 2"));
+    assert!(error(r#""Resources": "*""#).contains("at position (2,"));
     assert_eq!(
         error(r#""Resource": "orders""#),
         r#"statement 1: "orders" is neither an ARN nor *"#

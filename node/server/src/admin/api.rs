@@ -24,6 +24,7 @@ use crate::node::Node;
 use crate::slow::Slow;
 use crate::{audit, clock};
 
+mod access_keys;
 mod archive;
 mod regions;
 
@@ -56,9 +57,8 @@ pub(super) fn router(
         .route("/v1/tables/{name}/release", post(release))
         .route("/v1/tables/{name}/scale", post(scale))
         .route("/v1/commands", post(command))
-        .route("/v1/access-keys", get(access_keys))
-        .route("/v1/access-keys/{id}", put(put_access_key).delete(delete_access_key))
         .route("/v1/items", if resets { delete(reset) } else { delete(no_reset) })
+        .merge(access_keys::router())
         .merge(archive::router())
         .merge(regions::router())
         .with_state(link)
@@ -119,38 +119,6 @@ async fn scale(
 ) -> Response {
     let order = |units| Order::ScaleTable(name, units);
     answer(carry_out(&link, request, BODY_BYTES, order).await)
-}
-
-async fn access_keys(State(link): State<NodeLink>) -> Response {
-    answer(node(&link).and_then(|node| node.access_keys().ok_or_else(starting)))
-}
-
-async fn put_access_key(
-    State(link): State<NodeLink>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Response {
-    // The error of the parser is dropped: it may quote the secret.
-    let new = read(request, TABLE_BYTES)
-        .await
-        .map_err(|_| bad(r#"a new access key is JSON: {"secret": "..."}, and perhaps a "grant""#));
-    answer(match new {
-        Ok(new) => have_done(&link, &Order::PutAccessKey(id, new)).await,
-        Err(failure) => Err(failure),
-    })
-}
-
-async fn delete_access_key(
-    State(link): State<NodeLink>,
-    Path(id): Path<String>,
-    request: Request,
-) -> Response {
-    // A web page cannot send a DELETE to another address without a preflight request.
-    let order = refuse_pages(&request).map(|()| Order::DeleteAccessKey(id));
-    answer(match order {
-        Ok(order) => have_done(&link, &order).await,
-        Err(failure) => Err(failure),
-    })
 }
 
 async fn reset(State(link): State<NodeLink>, request: Request) -> Response {

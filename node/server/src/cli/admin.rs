@@ -6,7 +6,9 @@ use clap::{Args, Subcommand};
 use stator_admin::api::{Id, Throughput};
 use stator_model::PartitionId;
 
-use super::{ArchiveCommand, BackupCommand, RegionCommand, RestoreCommand, StoreCommand};
+use super::{
+    AccessKeyCommand, ArchiveCommand, BackupCommand, RegionCommand, RestoreCommand, StoreCommand,
+};
 
 pub(super) const EXAMPLES: &str = "\
 Nodes are named as their configuration has it, or by id (n...).
@@ -154,93 +156,13 @@ pub enum AdminCommand {
     },
 }
 
-/// The commands about access keys.
-#[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
-pub enum AccessKeyCommand {
-    /// List their ids, without their secrets
-    List,
-    /// Accept a key from now on, and print it unless its secret is given
-    ///
-    /// An existing id gets another secret, and the old one is no longer accepted. It keeps its policy unless options give it another.
-    Put {
-        /// The id, 16 to 128 of A-Z, a-z, 0-9, _ and - [default: a random one]
-        id: Option<String>,
-        /// Read the secret from standard input, and do not print it
-        #[arg(long, requires = "id")]
-        secret_from_stdin: bool,
-        /// What it stands for.
-        #[command(flatten)]
-        grant: GrantOptions,
-    },
-    /// Give a key another name, policy, tags and end, all at once, and keep its secret
-    Set {
-        /// The id
-        id: String,
-        /// What it stands for.
-        #[command(flatten)]
-        grant: GrantOptions,
-    },
-    /// Make or change a role, which gives temporary credentials for the tokens of an OpenID Connect provider
-    Role {
-        /// Its id, by which it is listed and deleted: 16 to 128 of A-Z, a-z, 0-9, _ and -
-        id: String,
-        /// The `iss` of the tokens
-        #[arg(long, value_name = "URL")]
-        issuer: String,
-        /// Their `aud`
-        #[arg(long)]
-        audience: String,
-        /// Their `sub`; may be repeated
-        #[arg(long, required = true)]
-        subject: Vec<String>,
-        /// The public keys of the provider, as a JSON Web Key Set
-        #[arg(long, value_name = "FILE")]
-        keys: PathBuf,
-        /// What it stands for.
-        #[command(flatten)]
-        grant: GrantOptions,
-    },
-    /// Revoke a key
-    Delete {
-        /// The id
-        id: String,
-    },
-}
-
-/// What an access key or a role stands for.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Args)]
-pub struct GrantOptions {
-    /// The name of its user or role, by which policies know it [default: the id]
-    #[arg(long)]
-    pub name: Option<String>,
-    /// Its identity policy, in JSON [default: it may do everything]
-    #[arg(long, value_name = "FILE")]
-    pub policy: Option<PathBuf>,
-    /// What policies know as aws:PrincipalTag/KEY; may be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = tag)]
-    pub tag: Vec<(String, String)>,
-    /// Accept it only for so long: 90s, 30m, 12h or 90d [default: for ever]
-    #[arg(long, value_name = "TIME", value_parser = seconds)]
-    pub expires_in: Option<u32>,
-}
-
-fn tag(text: &str) -> Result<(String, String), &'static str> {
-    text.split_once('=')
-        .map(|(key, value)| (key.to_owned(), value.to_owned()))
-        .ok_or("give KEY=VALUE")
-}
-
-fn seconds(text: &str) -> Result<u32, &'static str> {
-    stator_admin::seconds_or_days(text).ok_or("give a time such as 90s, 30m, 12h or 90d")
-}
-
 #[cfg(test)]
 mod tests {
     use clap::Parser;
     use clap::error::ErrorKind;
 
     use super::*;
-    use crate::cli::{Cli, Command};
+    use crate::cli::{Cli, Command, GrantOptions};
 
     fn admin(line: &str) -> Result<Admin, ErrorKind> {
         let line = ["stator-node", "admin"].into_iter().chain(line.split_whitespace());

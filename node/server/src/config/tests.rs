@@ -47,10 +47,21 @@ fn local(port: u16) -> SocketAddr {
 }
 
 #[test]
+fn an_account_needs_quotes_only_if_it_begins_with_zero() {
+    let account = |text| parse(&format!("{GOOD}account: {text}")).map(|config| config.account);
+    assert_eq!(account("123456789012").as_deref(), Ok("123456789012"));
+    assert_eq!(account("'012345678901'").as_deref(), Ok("012345678901"));
+    for text in ["012345678901", "000000000007", "1234-5678-9012", "-12345678901"] {
+        assert!(account(text).unwrap_err().contains("12 digits in quotes"), "{text}");
+    }
+}
+
+#[test]
 fn a_good_document_is_read() {
     let names = ["node-0", "node-1", "node-2"];
     let id = 0x0011_2233_4455_6677_8899_aabb_ccdd_eeff_u128.to_be_bytes();
     let expected = Config {
+        account: "0".repeat(12),
         client_tls: None,
         encryption: None,
         audit: Default::default(),

@@ -8,17 +8,15 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use serde::Serialize;
-use stator_admin::api::{AccessKey, Grant, Trust};
-use stator_admin::api::{AccessKeys, NewAccessKey, SecretKey};
+use stator_admin::api::{AccessKey, Explain, KeyChange, NewAccessKey, SecretKey};
 use stator_catalog::{AccessKeyId, Secret};
-use stator_model::UnixMillis;
 
-use super::Console;
 use super::error::Error;
-use crate::cli::AccessKeyCommand;
-use crate::cli::GrantOptions;
-use crate::random;
-use crate::{ACCOUNT, clock};
+use super::{Console, EXIT_FAILED, report};
+use crate::cli::{AccessKeyCommand, GrantOptions, TrustOptions};
+use crate::{clock, random};
+
+mod words;
 
 /// The most bytes that are read from standard input: a secret and the end of its line.
 const INPUT_BYTES: u64 = 1024;
@@ -32,93 +30,147 @@ struct GeneratedKey<'a> {
 
 impl Console {
     pub(super) async fn access_key(&self, command: &AccessKeyCommand) -> Result<ExitCode, Error> {
+        let known = self.client.access_keys().await?;
+        let keys = &*known.access_keys;
         match command {
-            AccessKeyCommand::List => {
-                let keys = self.client.access_keys().await?;
-                self.show(&keys, || words(&keys));
-            }
+            AccessKeyCommand::List => self.show(&known, || words::list(keys, clock::wall())),
             AccessKeyCommand::Put { id, secret_from_stdin, grant } => {
-                let id = id.clone().unwrap_or_else(|| generate::<20>(IDS));
-                let secret = if *secret_from_stdin { read()? } else { generate::<40>(SECRETS) };
-                let grant =
-                    (*grant != GrantOptions::default()).then(|| granted(grant)).transpose()?;
-                self.put(
-                    &AccessKeyId::new(id)?,
-                    (&Secret::new(secret)?, *secret_from_stdin),
-                    grant,
-                )
-                .await?;
+                let id = AccessKeyId::new(id.clone().unwrap_or_else(|| generate::<20>(IDS)))?;
+                self.put(id.as_str(), *secret_from_stdin, grant).await?;
+                let key = self.reviewed(id.as_str(), keys, grant).await?;
+                if key.grant.iter().any(|it| it.is_role()) {
+                    report(&format!(
+                        "warning: {id} is a role: its sessions have ended, and its secret signs no request"
+                    ));
+                } else if *secret_from_stdin && !has_expired(&key) {
+                    self.done(|| format!("{id} is accepted from now on"));
+                }
             }
             AccessKeyCommand::Set { id, grant } => {
-                let new = NewAccessKey { secret: None, grant: Some(granted(grant)?) };
-                self.client.put_access_key(AccessKeyId::new(id)?.as_str(), &new).await?;
-                let what =
-                    if grant.policy.is_some() { "what its policy allows" } else { "everything" };
+                self.client.change_access_key(&find(keys, id)?.id, &change(grant)?).await?;
+                let key = self.reviewed(id, keys, grant).await?;
+                let has_policy = key.grant.is_some_and(|it| it.policy.is_some());
+                let what = if has_policy { "what its policy allows" } else { "everything" };
                 self.done(|| format!("{id} may do {what} from now on"));
             }
-            AccessKeyCommand::Role { id, issuer, audience, subject, keys, grant } => {
-                let (issuer, audience, subjects) =
-                    (issuer.clone(), audience.clone(), subject.clone());
-                let trust = Some(Trust { issuer, audience, subjects, keys: text_of(keys)? });
-                let new =
-                    NewAccessKey { secret: None, grant: Some(Grant { trust, ..granted(grant)? }) };
-                self.client.put_access_key(AccessKeyId::new(id)?.as_str(), &new).await?;
-                self.done(|| {
-                    format!(
-                        "AWS_ROLE_ARN=arn:aws:iam::{ACCOUNT}:role/{}",
-                        grant.name.as_ref().unwrap_or(id)
-                    )
-                });
+            AccessKeyCommand::Role { id, trust, grant } => {
+                let is_role =
+                    find(keys, id).is_ok_and(|key| key.grant.iter().any(|it| it.is_role()));
+                if !is_role && trust.issuer.is_none() && trust.assumable_by.is_none() {
+                    return Err(Error::NoRole(id.clone()));
+                }
+                let change = change_of_role(trust, grant)?;
+                self.client.change_access_key(AccessKeyId::new(id)?.as_str(), &change).await?;
+                let role = self.reviewed(id, keys, grant).await?;
+                self.done(|| format!("AWS_ROLE_ARN={}", role.arn));
             }
             AccessKeyCommand::Delete { id } => {
-                let id = AccessKeyId::new(id)?;
-                self.client.delete_access_key(id.as_str()).await?;
+                // First, for the list of a node without a leader may lack the key.
+                if AccessKeyId::new(id).is_ok() {
+                    self.client.delete_access_key(id).await?;
+                }
+                find(keys, id)?;
                 self.done(|| format!("{id} is accepted no more"));
+            }
+            AccessKeyCommand::Explain { id, operation, request, context } => {
+                let (operation, request, context) =
+                    (operation.clone(), request.clone(), context.clone());
+                let asked = Explain { operation, request, context };
+                let explanation = self.client.explain(&find(keys, id)?.id, &asked).await?;
+                self.show(&explanation, || words::explanation(&explanation));
+                if !explanation.allowed {
+                    return Ok(ExitCode::from(EXIT_FAILED));
+                }
             }
         }
         Ok(ExitCode::SUCCESS)
     }
 
-    async fn put(
-        &self,
-        id: &AccessKeyId,
-        (secret, is_known): (&Secret, bool),
-        grant: Option<Grant>,
-    ) -> Result<(), Error> {
-        let new = NewAccessKey { secret: Some(SecretKey(secret.reveal().to_owned())), grant };
-        self.client.put_access_key(id.as_str(), &new).await?;
-        if is_known {
-            self.done(|| format!("{id} is accepted from now on"));
+    async fn put(&self, id: &str, is_given: bool, grant: &GrantOptions) -> Result<(), Error> {
+        let secret = Secret::new(if is_given { read()? } else { generate::<40>(SECRETS) })?;
+        let (secret, sent) = (secret.reveal(), Some(SecretKey(secret.reveal().to_owned())));
+        if *grant == GrantOptions::default() {
+            // Nodes of every version know this request.
+            self.client.put_access_key(id, &NewAccessKey { secret: sent, grant: None }).await?;
+        } else {
+            self.client
+                .change_access_key(id, &KeyChange { secret: sent, ..change(grant)? })
+                .await?;
+        }
+        if is_given {
             return Ok(());
         }
-        let (id, secret) = (id.as_str(), secret.reveal());
         // For a shell: export $(stator-node admin access-key put)
         let words = || format!("AWS_ACCESS_KEY_ID={id}\nAWS_SECRET_ACCESS_KEY={secret}");
         self.show(&GeneratedKey { id, secret }, words);
         Ok(())
     }
+
+    /// A key after its change. Warns of what may not be meant.
+    async fn reviewed(
+        &self,
+        id: &str,
+        before: &[AccessKey],
+        options: &GrantOptions,
+    ) -> Result<AccessKey, Error> {
+        let key = find(&self.client.access_keys().await?.access_keys, id)?.clone();
+        let has_policy = |key: &AccessKey| key.grant.iter().any(|it| it.policy.is_some());
+        // A renewal with a mistyped id, or with the name for the id, makes such a key.
+        let is_open =
+            find(before, id).is_err() && before.iter().any(has_policy) && !has_policy(&key);
+        if is_open && !options.no_policy {
+            report(&format!(
+                "warning: {id} is new, has no policy, and may do everything: give --policy or --no-policy"
+            ));
+        }
+        if has_expired(&key) {
+            report(&format!(
+                "warning: {id} has expired, and is not accepted: give --expires-in or --no-expiry"
+            ));
+        }
+        key.warnings.iter().for_each(|text| report(&format!("warning: {text}")));
+        Ok(key)
+    }
 }
 
-fn words(keys: &AccessKeys) -> String {
-    let line = |AccessKey { id, grant }: &AccessKey| {
-        let Some(grant) = grant else { return id.clone() };
-        let kind = if grant.trust.is_some() { "role" } else { "user" };
-        let rights = if grant.policy.is_some() { "has a policy" } else { "may do everything" };
-        let end =
-            grant.expires.map(|end| format!(", until {}", UnixMillis(end))).unwrap_or_default();
-        format!("{id}  {kind}/{}, {rights}{end}", grant.name.as_ref().unwrap_or(id))
-    };
-    let ids: Vec<_> = keys.access_keys.iter().map(line).collect();
-    if ids.is_empty() { "there are none: no client is answered".to_owned() } else { ids.join("\n") }
+fn has_expired(key: &AccessKey) -> bool {
+    key.grant.iter().filter_map(|it| it.expires).any(|end| end <= clock::wall().0)
 }
 
-fn granted(options: &GrantOptions) -> Result<Grant, Error> {
-    Ok(Grant {
+fn find<'a>(keys: &'a [AccessKey], id: &str) -> Result<&'a AccessKey, Error> {
+    keys.iter().find(|key| key.id == id).ok_or_else(|| {
+        let is_named = |key: &&AccessKey| key.grant.iter().any(|it| it.name.as_deref() == Some(id));
+        let ids: Vec<&str> = keys.iter().filter(is_named).map(|key| &*key.id).collect();
+        match ids.is_empty() {
+            true => Error::NoAccessKey(id.to_owned()),
+            false => Error::NameForId { name: id.to_owned(), ids: ids.join(" or ") },
+        }
+    })
+}
+
+fn change(options: &GrantOptions) -> Result<KeyChange, Error> {
+    Ok(KeyChange {
         name: options.name.clone(),
         policy: options.policy.as_deref().map(text_of).transpose()?,
+        remove_policy: options.no_policy,
         tags: options.tag.iter().cloned().collect(),
+        remove_tags: options.remove_tag.clone(),
         expires: options.expires_in.map(|seconds| clock::wall().0 + u64::from(seconds) * 1000),
-        trust: None,
+        remove_expiry: options.no_expiry,
+        ..KeyChange::default()
+    })
+}
+
+fn change_of_role(trust: &TrustOptions, grant: &GrantOptions) -> Result<KeyChange, Error> {
+    let trust = trust.clone();
+    Ok(KeyChange {
+        issuer: trust.issuer,
+        audience: trust.audience,
+        subjects: trust.subject,
+        keys: trust.keys.as_deref().map(text_of).transpose()?,
+        assumable_by: trust.assumable_by.or(trust.not_assumable.then(Vec::new)),
+        session_tags: trust.session_tag.or(trust.no_session_tags.then(Vec::new)),
+        ..change(grant)?
     })
 }
 

@@ -144,12 +144,13 @@ pub(super) fn backups(backups: &[Backup]) -> String {
     )
 }
 
-/// The lines below the list of tables: what can be restored, and what is being restored.
+/// The lines below the list of tables: what can be restored, what is being restored, and what is wrong with policies.
 pub(super) fn notes(tables: &[Table]) -> impl Iterator<Item = String> {
     tables.iter().flat_map(|table| {
         let recovery = table.recovery.iter().flat_map(recovery);
         let restore = table.restore.iter().map(|it| restore(it, table.partitions));
-        recovery.chain(restore).map(|note| format!("{}: {note}", table.name))
+        let warnings = table.policy_warnings.iter().map(|text| format!("warning: {text}"));
+        recovery.chain(restore).chain(warnings).map(|note| format!("{}: {note}", table.name))
     })
 }
 

@@ -23,6 +23,16 @@ pub(super) enum Error {
     Tls(#[from] TlsError),
     #[error(transparent)]
     AccessKey(#[from] AccessKeyError),
+    #[error("there is no access key {0:?}: `stator-node admin access-key list` shows their ids")]
+    NoAccessKey(String),
+    #[error("{name:?} is the name of a user or a role: give the id of a key, here {ids}")]
+    NameForId { name: String, ids: String },
+    #[error(
+        "there is no role {0:?}: a new one needs --assumable-by, or --issuer, --audience, --subject and --keys"
+    )]
+    NoRole(String),
+    #[error("there is no remote cluster {0:?}: `stator-node admin region list` shows them")]
+    NoRegion(String),
     #[error("no secret can be read from standard input ({0}): pipe one line of text into it")]
     Input(io::Error),
     #[error(transparent)]

@@ -22,7 +22,13 @@ impl Console {
                 declared.validate(region).map_err(Problem::Invalid)?;
                 self.client.declare_remote(region, &declared).await?;
             }
-            RegionCommand::Delete { region } => self.client.delete_remote(plain(region)?).await?,
+            RegionCommand::Delete { region } => {
+                let known = self.client.regions().await?.remote_clusters;
+                self.client.delete_remote(plain(region)?).await?;
+                if known.iter().all(|remote| remote.region != *region) {
+                    return Err(Error::NoRegion(region.clone()));
+                }
+            }
         }
         let regions = self.client.regions().await?;
         self.show(&regions, || words(&regions));

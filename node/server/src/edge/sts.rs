@@ -1,8 +1,11 @@
 //! Requests to the Security Token Service, at the same port: see [`stator_access::sts`].
 
+use std::sync::Arc;
+
 use hyper::StatusCode;
-use stator_access::Origin;
 use stator_access::sts::{self, Answer, Assume, Error, Request};
+use stator_access::{Caller, Origin};
+use stator_catalog::AccessKey;
 use stator_protocol::signature::BodyHash;
 
 use super::answer::{not_found, refuse_body};
@@ -11,7 +14,7 @@ use super::head::Head;
 use super::reply::Reply;
 use super::signatures::UNKNOWN;
 use super::{Client, Edge, Limits, Service};
-use crate::{ACCOUNT, audit, random};
+use crate::{audit, random};
 
 impl<S: Service> Edge<S> {
     /// Reads a form and answers it. It need not be signed, so all forms share one small part of the budget.
@@ -27,11 +30,18 @@ impl<S: Service> Edge<S> {
             Ok(body) => body,
             Err(error) => return refuse_body(error),
         };
+        let signer = || self.signer(head, &body, from);
         let answer = match Request::parse(&body) {
             None => return not_found(),
             Some(Err(error)) => Err(error),
-            Some(Ok(Request::Assume(request))) => self.assume(&request, from.1, request_id),
-            Some(Ok(Request::Identity)) => self.identity(head, &body, from),
+            Some(Ok(Request::WebIdentity(request, token))) => {
+                self.assume_with_token((&request, &token), from.1, request_id)
+            }
+            Some(Ok(Request::Role(request))) => signer()
+                .and_then(|caller| self.assume_role(&request, (&caller, from.1), request_id)),
+            Some(Ok(Request::Identity)) => {
+                signer().map(|caller| Answer::identity(&caller, &self.info.account))
+            }
         };
         let (status, xml) = match answer {
             Ok(answer) => (StatusCode::OK, answer.xml(request_id)),
@@ -43,38 +53,51 @@ impl<S: Service> Edge<S> {
         Reply { body: xml.into(), content_type: Some("text/xml"), ..Reply::empty(status) }
     }
 
-    fn assume(&self, request: &Assume, origin: &Origin, request_id: &str) -> Result<Answer, Error> {
-        let roles =
-            request.role_name(ACCOUNT).map(|name| self.service.roles(name)).unwrap_or_default();
-        let assumed =
-            request.grant(&roles, ACCOUNT, (origin.at, random::secret())).inspect_err(|error| {
-                self.note_rejection(
-                    roles.first().map_or(UNKNOWN, |role| role.id.as_str()),
-                    origin,
-                    error.code,
-                );
-            })?;
-        audit::assumed(request_id, origin, &assumed.arn, &assumed.subject);
+    fn roles(&self, request: &Assume) -> Vec<Arc<AccessKey>> {
+        request
+            .role_name(&self.info.account)
+            .map(|name| self.service.roles(name))
+            .unwrap_or_default()
+    }
+
+    fn assume_with_token(
+        &self,
+        (request, token): (&Assume, &str),
+        origin: &Origin,
+        request_id: &str,
+    ) -> Result<Answer, Error> {
+        let roles = self.roles(request);
+        let role = roles.first().map_or(UNKNOWN, |role| role.id.as_str());
+        let assumed = request
+            .grant_to_token(token, &roles, &self.info.account, (origin.at, random::secret()))
+            .inspect_err(|error| self.note_rejection(role, origin, error.code))?;
+        audit::assumed(request_id, origin, &assumed, None);
         Ok(assumed.answer)
     }
 
-    fn identity(
+    fn assume_role(
+        &self,
+        request: &Assume,
+        (caller, origin): (&Caller, &Origin),
+        request_id: &str,
+    ) -> Result<Answer, Error> {
+        let line = audit::Request { id: request_id, operation: "AssumeRole", caller, origin };
+        let assumed = request
+            .grant_to_caller((caller, origin), &self.roles(request), &self.info, random::secret())
+            .inspect_err(|_| line.role_denied(&request.role))?;
+        audit::assumed(request_id, origin, &assumed, caller.key_id());
+        Ok(assumed.answer)
+    }
+
+    fn signer(
         &self,
         head: &Head<'_>,
         body: &[u8],
         from: (&Client, &Origin),
-    ) -> Result<Answer, Error> {
-        let caller = match &self.signed_regions {
-            Some(regions) => {
-                let headers = head.headers();
-                self.check_body(
-                    self.check_head(regions, (head, &headers), from)?,
-                    &BodyHash::of(body),
-                    from.1,
-                )?
-            }
-            None => self.claimed(head, from),
-        };
-        Ok(Answer::identity(&caller, ACCOUNT))
+    ) -> Result<Arc<Caller>, Error> {
+        let Some(regions) = &self.signed_regions else { return Ok(self.claimed(head, from)) };
+        let headers = head.headers();
+        let claim = self.check_head(regions, (head, &headers), from)?;
+        Ok(self.check_body(claim, &BodyHash::of(body), from.1)?)
     }
 }

@@ -6,6 +6,7 @@ use stator_admin::Manifest;
 use stator_catalog::Catalog;
 use stator_coordinator::declared::compare;
 use stator_model::{Mismatch, TableDescription, TableOwner, TableStatus, TableUpdate};
+use stator_policy::Inadmissible;
 
 #[cfg(test)]
 mod tests;
@@ -42,6 +43,9 @@ pub(super) enum Reason {
         "{0}, or, to replace the table, take the document out, delete the table and put the document back"
     )]
     Mismatch(#[from] Mismatch),
+    /// AWS would refuse its resource policy.
+    #[error("spec.resourcePolicy: {0}")]
+    Policy(Inadmissible),
     /// The table has another owner.
     #[error("it belongs to {0}: take this document out, or delete that object")]
     Owned(TableOwner),
@@ -63,7 +67,7 @@ pub(super) fn plan<'a>(
     manifests: &'a [Manifest],
 ) -> Vec<Action<'a>> {
     let decide = |manifest: &'a Manifest| match catalog.table_by_name(&manifest.table.name) {
-        None => Action::Create(manifest),
+        None => refused_policy(manifest, None).unwrap_or(Action::Create(manifest)),
         Some(table) => match (table.status, mode) {
             (TableStatus::Creating, _) => Action::Wait("tables are being created"),
             (TableStatus::Updating, Mode::Own) => Action::Wait("tables are being changed"),
@@ -84,12 +88,24 @@ fn keep<'a>(manifest: &'a Manifest, table: &TableDescription, partitions: usize)
     if let owner @ TableOwner::Object(_) = &table.owner {
         return Action::Refuse(manifest, Reason::Owned(owner.clone()));
     }
+    if let Some(refusal) = refused_policy(manifest, Some(table)) {
+        return refusal;
+    }
     match compare(&manifest.table, table, partitions) {
         Ok(update) if update.is_empty() => Action::Keep,
         Ok(update) if update.has_to_wait(table) => Action::Wait("an index is being filled"),
         Ok(update) => Action::Update(manifest, update.into()),
         Err(mismatch) => Action::Refuse(manifest, mismatch.into()),
     }
+}
+
+fn refused_policy<'a>(
+    manifest: &'a Manifest,
+    table: Option<&TableDescription>,
+) -> Option<Action<'a>> {
+    let (wanted, stored) = (&manifest.table, table.map(|it| &it.settings.policies));
+    let why = wanted.definition.settings.policies.admit(&wanted.name, stored).err()?;
+    Some(Action::Refuse(manifest, Reason::Policy(why)))
 }
 
 /// What becomes of the manifests that were in force when others are read.

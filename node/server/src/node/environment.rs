@@ -232,6 +232,8 @@ impl Environment for Node {
                     );
                 }
             }
+            Noted::JobDenied { arn, why } => crate::audit::job_denied(&arn, &why),
+            Noted::PolicyWarning { table, warning } => tracing::warn!(table, "{warning}"),
             Noted::JobWaits { arn, problem } => {
                 self.archive_metrics.failed();
                 tracing::warn!(

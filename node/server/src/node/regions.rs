@@ -45,7 +45,8 @@ impl Node {
         sent: Sent<'_>,
     ) -> Result<Vec<u8>, ApiError> {
         let (operation, body) = (sent.operation, Bytes::copy_from_slice(sent.body));
-        let request = ControlRequest { remaining: DEADLINE, operation, body }.encode();
+        let request =
+            ControlRequest { remaining: DEADLINE, operation, body, requester: None }.encode();
         let answer = self.dial(remote, (Kind::Client, &request), DEADLINE + WAY);
         // Also for the wait for its turn.
         let answer = tokio::time::timeout(DEADLINE + 2 * WAY, answer)

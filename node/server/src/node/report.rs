@@ -12,7 +12,7 @@ use stator_catalog::{
     AccessKey, Catalog, CatalogRole, FeatureRange, Meta, NodeDescription, NodeState,
     PartitionDescription, REPLICAS,
 };
-use stator_coordinator::operators::backups;
+use stator_coordinator::operators::{access_key, backups};
 use stator_coordinator::tables::catch_up;
 use stator_coordinator::{Known, Leaders as _, held, leader_of, loads, splits};
 use stator_model::{NodeId, PartitionId, TableDescription, TableOwner, TableStatus};
@@ -115,11 +115,23 @@ impl Node {
     }
 
     /// All access keys, without their secrets; `None` until the catalog is known here.
-    pub(crate) fn access_keys(&self) -> Option<AccessKeys> {
-        let picture = self.picture.load();
-        picture.catalog.meta()?;
-        let key = |key: &Arc<AccessKey>| stator_coordinator::operators::access_key::described(key);
-        Some(AccessKeys { access_keys: picture.catalog.access_keys().map(key).collect() })
+    pub(crate) async fn access_keys(&self) -> Option<AccessKeys> {
+        self.picture.load().catalog.meta()?;
+        catch_up(self, clock::running() + CATCH_UP_TIME).await;
+        let key = |key: &Arc<AccessKey>| access_key::described(key, &self.service);
+        Some(AccessKeys {
+            access_keys: self.look(|catalog| catalog.access_keys().map(key).collect()),
+        })
+    }
+
+    /// Which statements decide a request of the access key with this id.
+    pub(crate) async fn explain(
+        &self,
+        id: &str,
+        asked: &api::Explain,
+    ) -> Result<api::Explanation, api::Failure> {
+        catch_up(self, clock::running() + CATCH_UP_TIME).await;
+        self.look(|catalog| access_key::explain((catalog, &self.service), id, asked, clock::wall()))
     }
 
     async fn report(&self, table: &TableDescription) -> api::Table {
@@ -159,6 +171,11 @@ impl Node {
             recovery,
             restore: table.restore().map(backups::restoring),
             restored: table.restored.as_deref().map(backups::restoring),
+            policy_warnings: table.settings.policies.warnings(
+                &table.name,
+                &self.service.region,
+                &self.service.account,
+            ),
             spec: (table.owner == TableOwner::Api).then(|| TableSpec::describing(table)),
         }
     }

@@ -49,7 +49,7 @@ impl Service for Node {
     }
 
     fn roles(&self, name: &str) -> Vec<Arc<AccessKey>> {
-        let is_meant = |key: &&Arc<AccessKey>| key.grant.trust.is_some() && key.name() == name;
+        let is_meant = |key: &&Arc<AccessKey>| key.grant.is_role() && key.name() == name;
         self.picture.load().catalog.access_keys().filter(is_meant).cloned().collect()
     }
 }

@@ -73,6 +73,7 @@ pub(super) fn run(
             encryption: None,
             audit: Default::default(),
             region: options.region.clone(),
+            account: options.account.clone(),
             accepted_regions: Vec::new(),
             memory: Memory::SMALL,
             // A user waits for the prompt.

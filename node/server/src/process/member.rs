@@ -18,7 +18,7 @@ use tokio::runtime::Handle;
 
 use super::around::{Around, Open, Workers, abandon, listen, runtime};
 use super::signals::first_signal;
-use super::{ACCOUNT, StartError, println, set_throughput};
+use super::{StartError, println, set_throughput};
 use crate::at_once::AtOnce;
 use crate::cli::Serve;
 use crate::config::{self, Config};
@@ -170,7 +170,7 @@ pub(super) fn run(
             let service = AtOnce::new(Arc::clone(node), waited, resets);
             let apart = workers.apart.clone();
             let edge = Edge::new(service, &config.region, limits, metrics, apart);
-            let edge = edge.serving_sidecars(Arc::clone(node));
+            let edge = edge.in_account(&config.account).serving_sidecars(Arc::clone(node));
             edges.push(Arc::new(match clients {
                 Clients::Any { .. } => edge,
                 Clients::Signing => {
@@ -225,7 +225,7 @@ impl Member {
         tracing::info!(version, node, data, admin = %around.admin.address(), "starting");
         let service = ServiceInfo {
             region: config.region.clone(),
-            account: ACCOUNT.to_owned(),
+            account: config.account.clone(),
             keys: match clients {
                 Clients::Any { .. } => TableKeys::Any,
                 Clients::Signing => config

@@ -6,6 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use stator_policy::DEFAULT_ACCOUNT;
 use stator_protocol::signature::{BodyHash, Signer};
 use stator_protocol::{ApiError, ErrorCode};
 use stator_sidecar::{Answer, Failure};
@@ -13,7 +14,7 @@ use stator_sidecar::{Answer, Failure};
 use super::Error;
 use crate::peer::tls::read_file;
 use crate::process::Chain;
-use crate::{ACCOUNT, cli, clock};
+use crate::{cli, clock};
 
 /// How long a session lasts. It is renewed after half of that.
 const SESSION: Duration = Duration::from_secs(3600);
@@ -140,7 +141,7 @@ impl Role {
         };
         let form = form_urlencoded::Serializer::new(String::new())
             .append_pair("Action", "AssumeRoleWithWebIdentity")
-            .append_pair("RoleArn", &format!("arn:aws:iam::{ACCOUNT}:role/{}", self.name))
+            .append_pair("RoleArn", &format!("arn:aws:iam::{DEFAULT_ACCOUNT}:role/{}", self.name))
             .append_pair("RoleSessionName", &session_name())
             .append_pair("DurationSeconds", &SESSION.as_secs().to_string())
             .append_pair("WebIdentityToken", String::from_utf8_lossy(&token).trim())

@@ -63,7 +63,7 @@ impl Rig {
 
 fn new(token: Option<&str>) -> NewJob {
     let place = Place { bucket: "b".to_owned(), owner: None, prefix: Some("p".to_owned()) };
-    NewJob { token: token.map(str::to_owned), place, tag: 5 }
+    NewJob { token: token.map(str::to_owned), requester: None, place, tag: 5 }
 }
 
 fn parts(parts: u32) -> Progress {
@@ -186,4 +186,15 @@ fn a_job_is_these_bytes_for_ever() {
         let length = u8::try_from(table.len()).unwrap();
         assert_eq!(value.unwrap(), [start, &[length], &table].concat());
     }
+}
+
+#[test]
+fn the_bytes_of_a_requester_are_golden() {
+    use crate::record::job::{decode, encode};
+
+    let without = Rig::new().import(None, 2).unwrap();
+    let job = Job { requester: Some("{}".to_owned()), ..Job::clone(&without) };
+    let golden = [&encode(&without)[..], b"\x5a\x02{}"].concat();
+    assert_eq!(encode(&job), golden);
+    assert_eq!(decode(job.id, &golden), Ok(job));
 }

@@ -89,6 +89,9 @@ pub(super) fn tags(messages: Vec<Tag>) -> Tags {
 
 /// From which level on a cluster keeps these settings: nodes of an older version would lose one that they do not know.
 pub(crate) fn level_of(settings: &TableSettings) -> FeatureLevel {
+    if settings.policies.0.values().any(|policy| policy.document.is_extended()) {
+        return FeatureLevel::AWS_POLICIES;
+    }
     if !settings.policies.0.is_empty() {
         return FeatureLevel::POLICIES;
     }

@@ -151,3 +151,22 @@ fn scaled_units_stay_until_their_object_declares_others() {
     assert_eq!((declare(catalog, 20, true), units(catalog)), (false, [30, 30]));
     assert_eq!((declare(catalog, 20, false), units(catalog)), (true, [20, 20]));
 }
+
+#[test]
+fn a_policy_that_would_be_refused_may_be_declared_again_where_it_is_stored() {
+    let public = |action: &str| {
+        let statement =
+            json!({"Effect": "Allow", "Principal": "*", "Action": action, "Resource": "*"});
+        let policy = json!(json!({"Statement": statement}).to_string());
+        declared("shop/orders", false, "pk", &format!(r#", "resourcePolicy": {policy}"#))
+    };
+    let mut catalog = with_table();
+    let mut table = TableDescription::clone(catalog.table_by_name(NAME).unwrap());
+    table.settings.policies = public("*").validate(NAME).unwrap().definition.settings.policies;
+    catalog.apply(&Change::PutTable(table.into()));
+    assert!(matches!(planned(&catalog, &public("*")), Ok(None)));
+    let refusal = planned(&catalog, &public("dynamodb:Scan")).unwrap_err();
+    assert!(
+        refusal.message.starts_with("spec.resourcePolicy: Resource-based policy grants unbounded")
+    );
+}

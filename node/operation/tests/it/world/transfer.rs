@@ -23,6 +23,7 @@ impl World {
     pub(super) fn start_job(&mut self, start: &Start) -> Result<Reply, ApiError> {
         self.tables_made += 1;
         let occasion = Occasion {
+            requester: None,
             now: self.now,
             tag: 0xabcd_ef01,
             random: [self.tables_made; 32],
