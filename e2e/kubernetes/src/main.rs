@@ -1,5 +1,5 @@
 //! An application that uses a table, and checks every answer. Tests run it in a pod: `stator-app TABLE TRIES`, or `stator-app TABLE until-stopped`
-//! and later, in another pod, `stator-app TABLE stop`. `follow` reads the stream of the table; `flood` loads it until the pod is deleted;
+//! and later, in another pod, `stator-app TABLE stop`. `follow` reads the stream of the table; `flood` and `trickle` load it until the pod is deleted;
 //! `make` and `delete` are for tables without an object; `digest` prints a hash of all items. For global tables, `contest` writes until it gets
 //! an order on its port, `census` counts what that has written, and `stator-app ADDRESS link` is a proxy. `reread` is for a cache.
 //!
@@ -41,7 +41,7 @@ async fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let [table, task] = arguments.as_slice() else {
         eprintln!(
-            "usage: stator-app TABLE TRIES|until-stopped|stop|follow|flood|make|delete|digest|contest|census|link|reread"
+            "usage: stator-app TABLE TRIES|until-stopped|stop|follow|flood|trickle|make|delete|digest|contest|census|link|reread"
         );
         return ExitCode::from(2);
     };
@@ -72,7 +72,8 @@ async fn main() -> ExitCode {
         "make" => table.make().await.map(|()| Report::default()),
         "delete" => table.delete().await.map(|()| Report::default()),
         "follow" => stream::follow(&table, &aws_sdk_dynamodbstreams::Client::new(&config)).await,
-        "flood" => Ok(flood(&table).await),
+        "flood" => Ok(load(&table, Duration::ZERO).await),
+        "trickle" => Ok(load(&table, Duration::from_secs(2)).await),
         "stop" => table.put(STOP, 0).await.map(|()| Report::default()),
         "until-stopped" => {
             let until = Until::stopped();
@@ -104,14 +105,15 @@ async fn listen(table: Table, until: Until) {
     until.stop();
 }
 
-/// Writes items of 20 units as fast as the table takes them, for ever.
-async fn flood(table: &Table) -> Report {
+/// Four writers put items of 20 units for ever, each with this pause after one.
+async fn load(table: &Table, pause: Duration) -> Report {
     let write = async |writer: u64| {
         for number in (0..64).cycle() {
             let put = table.client.put_item().table_name(&table.name);
             let put = put.item("id", AttributeValue::S(format!("{writer}-{number}")));
             // Many are throttled, and the SDK pauses then.
             let _ = put.item("text", AttributeValue::S("x".repeat(20_000))).send().await;
+            tokio::time::sleep(pause).await;
         }
     };
     tokio::join!(write(0), write(1), write(2), write(3));

@@ -114,7 +114,7 @@ async fn every_node_writes_and_refuses_alike_and_statements_take_units() {
         clients[0].create_table().table_name("few").attribute_definitions(PK.definition());
     let request = request.key_schema(PK.element(KeyType::Hash));
     set_up_table(&clients[0], request.provisioned_throughput(units.build().unwrap())).await;
-    // This takes the units of minutes.
+    // This takes the burst, and the units of more than a minute.
     let large = AttributeValue::S("v".repeat(390 << 10));
     let insert =
         clients[1].execute_statement().statement("INSERT INTO few VALUE {'pk': 0, 'v': ?}");

@@ -7,11 +7,12 @@ use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::error::SdkError;
 use aws_sdk_dynamodb::operation::create_table::builders::CreateTableFluentBuilder;
 use aws_sdk_dynamodb::types::{
-    BillingMode, GlobalSecondaryIndex, KeyType, KeysAndAttributes, OnDemandThroughput, Projection,
+    BillingMode, CreateGlobalSecondaryIndexAction, GlobalSecondaryIndex,
+    GlobalSecondaryIndexUpdate, KeyType, KeysAndAttributes, OnDemandThroughput, Projection,
     ProjectionType, ProvisionedThroughput, PutRequest, WriteRequest,
 };
 use serde_json::{Value, json};
-use stator_e2e::client::{client, make_table, retrying, set_up_table};
+use stator_e2e::client::{client, make_table, retrying, set_up_table, until_active};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::run::{cases, evidence, short_intervals};
 use stator_e2e::site::Site;
@@ -44,9 +45,54 @@ fn refusal<T, E>(answer: Result<T, SdkError<E>>) -> Option<Value> {
     serde_json::from_slice(answer.err()?.raw_response()?.body().bytes()?).ok()
 }
 
+/// Writes to a new table of one unit until it is throttled, which leaves a debt of one unit at most.
+async fn spend_burst(client: &Client, table: &str) {
+    put(client, table, (0, 0), 295).send().await.expect("it has a burst");
+    let write = async || refusal(put(client, table, (0, 1), 1).send().await);
+    eventually("the burst to be spent", LIMIT, write).await;
+}
+
 fn reasons(reason: &str, resource: &str) -> Value {
     let resource = format!("arn:aws:dynamodb:us-east-1:000000000000:table/{resource}");
     json!([{"reason": reason, "resource": resource}])
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_table_and_a_new_index_have_a_burst_and_a_restart_brings_no_other() {
+    let mut cluster = Cluster::start(3).await;
+    let client = cluster.client_in_turn(LIMIT);
+    make(&client, "few", |it| it.provisioned_throughput(units(1))).await;
+    let write = |pk| {
+        let item = PutRequest::builder().item(PK.name, number(pk)).item(SK.name, number(0));
+        WriteRequest::builder().put_request(item.build().unwrap()).build()
+    };
+    let batch = client.batch_write_item().request_items("few", (0..25).map(write).collect());
+    assert_eq!(batch.send().await.unwrap().unprocessed_items, Some(HashMap::new()));
+
+    cluster.kill_all().await;
+    cluster.start_all_again().await;
+    put(&retrying(&client), "few", (0, 0), 250).send().await.unwrap();
+    let error = refusal(put(&retrying(&client), "few", (1, 0), 1).send().await).unwrap();
+    assert_eq!(
+        error["ThrottlingReasons"],
+        reasons("TableWriteProvisionedThroughputExceeded", "few")
+    );
+
+    let index = CreateGlobalSecondaryIndexAction::builder()
+        .index_name("by-sk")
+        .key_schema(SK.element(KeyType::Hash))
+        .projection(Projection::builder().projection_type(ProjectionType::KeysOnly).build())
+        .provisioned_throughput(units(1));
+    let index = GlobalSecondaryIndexUpdate::builder().create(index.build().unwrap()).build();
+    let update = retrying(&client).update_table().table_name("few");
+    let update = update.attribute_definitions(SK.definition());
+    update.global_secondary_index_updates(index).send().await.unwrap();
+    let scan = cluster.clients_without_retries()[0].scan().table_name("few").index_name("by-sk");
+    eventually("the index to be filled", LIMIT, async || scan.clone().send().await.ok()).await;
+    for _ in 0..100 {
+        scan.clone().send().await.expect("it has a burst");
+    }
+    cluster.assert_sound();
 }
 
 // Rule: wire.throttling-reasons
@@ -65,11 +111,11 @@ async fn a_table_in_debt_refuses_with_its_reason_and_batches_return_what_was_ref
     let get = async || {
         client.get_item().table_name("few").set_key(Some(key())).consistent_read(true).send().await
     };
-    // Each of these takes the units of minutes.
+    // Each of these takes the burst, and the units of more than a minute.
     for table in ["few", "capped", "free"] {
         put(&client, table, (0, 0), 390).send().await.unwrap();
     }
-    get().await.unwrap();
+    eventually("reads to take as much", LIMIT, async || refusal(get().await)).await;
 
     let provisioned = |reason| {
         json!({
@@ -203,7 +249,12 @@ async fn one_of_four_partitions_gets_all_units_of_its_table_and_no_more_whicheve
     const COST: u32 = 10;
     let mut cluster = Cluster::start(3).await;
     let (client, created) = (cluster.client_in_turn(LIMIT), Instant::now());
-    make(&client, "orders", |it| it.provisioned_throughput(units((WRITES * COST).into()))).await;
+    // Its burst is spent while that is small.
+    make(&client, "orders", |it| it.provisioned_throughput(units(1))).await;
+    spend_burst(&client, "orders").await;
+    let update = retrying(&client).update_table().table_name("orders");
+    update.provisioned_throughput(units((WRITES * COST).into())).send().await.unwrap();
+    until_active(&client, "orders").await;
     for count in 2..=4 {
         cluster.begin_split("orders").await;
         cluster.until_partitions("orders", count).await;

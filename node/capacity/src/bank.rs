@@ -43,6 +43,12 @@ impl Bank {
         Self { limit, bucket, tills: BTreeMap::new(), minutes: VecDeque::new(), peak: 0 }
     }
 
+    /// That of a new table or index, which has its whole burst.
+    pub fn full(limit: Limit, now: Duration) -> Self {
+        let bucket = Bucket { balance: amount(limit.units, limit.burst()), filled: now };
+        Self { bucket, ..Self::new(limit, now) }
+    }
+
     /// Gives an empty till its debt and the units of one second, or an equal part of what there is. A till that needs little asks seldom, and
     /// so leaves the rest to the others.
     pub fn grant(&mut self, limit: Limit, (till, debt): (NodeId, i64), now: Duration) -> Grant {
@@ -100,6 +106,14 @@ mod tests {
         assert_eq!(drain(&mut bank, limit(10), 1_000), 2_990);
         assert_eq!(drain(&mut bank, limit(100), 1_010), 100 + 90);
         assert_eq!(drain(&mut bank, limit(1), 2_000), 299);
+    }
+
+    #[test]
+    fn a_full_bank_has_its_burst_once() {
+        let limit = Limit { units: 10, kind: Exceeded::Provisioned };
+        let mut bank = Bank::full(limit, Duration::ZERO);
+        assert_eq!(drain(&mut bank, limit, 0), 2_990);
+        assert_eq!(drain(&mut bank, limit, 1), 10);
     }
 
     #[test]

@@ -36,6 +36,7 @@ use raft::prelude::{Entry, EntryType, Message, MessageType};
 use raft::{INVALID_ID, RawNode, StateRole};
 use stator_log::{GroupCheckpoint, Record};
 use stator_model::{LogIndex, NodeId, PartitionId, ReplicaId, TabletId, Term, planted};
+use stator_store::state::PartitionState;
 
 use crate::apply::CommittedEntry;
 use crate::entry::{EntryError, Room, WriteSet};
@@ -288,11 +289,11 @@ impl Group {
     }
 
     /// The term's first entry is applied: the replica answers from here on.
-    pub(crate) fn serve(&mut self, now: Duration) {
+    pub(crate) fn serve(&mut self, state: &PartitionState, now: Duration) {
         if let Some(leadership) = &mut self.leadership {
             leadership.serve(now);
         }
-        self.handle.serve(now, self.lease());
+        self.handle.serve(state, now, self.lease());
     }
 
     /// What an entry takes that is to be proposed here.

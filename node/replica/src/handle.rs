@@ -34,6 +34,8 @@ pub struct ReplicaHandle {
     serving: AtomicBool,
     /// Since when, in microseconds.
     since: AtomicU64,
+    /// Whether the partition was new then.
+    was_new: AtomicBool,
     ended: AtomicBool,
     asleep: AtomicBool,
     /// Until when no other node can lead, in microseconds; [`FOR_EVER`] if none ever can.
@@ -70,6 +72,8 @@ pub struct ReplicaHandle {
 const FOR_EVER: u64 = u64::MAX;
 /// Into how many slots items are sorted for their deletes. A transaction that reads a missing item begins again after a delete in its slot.
 const DELETE_SLOTS: usize = 64;
+/// A log begins at 1, and each leader adds an entry. The first leader may hand over at once, so a partition is new for three.
+const NEW_UP_TO: LogIndex = LogIndex::new(4);
 /// No node has this id.
 const NO_NODE: u64 = u64::MAX;
 
@@ -99,6 +103,7 @@ impl ReplicaHandle {
             range: RwLock::new(state.range.clone()),
             serving: AtomicBool::new(false),
             since: AtomicU64::new(0),
+            was_new: AtomicBool::new(false),
             ended: AtomicBool::new(false),
             asleep: AtomicBool::new(false),
             lease: AtomicU64::new(0),
@@ -300,6 +305,11 @@ impl ReplicaHandle {
         self.is_serving().then(|| Duration::from_micros(self.since.load(Ordering::Relaxed)))
     }
 
+    /// Whether the partition was new when this replica began to serve: it had no write yet, and this is one of its first leaders.
+    pub fn serves_since_new(&self) -> bool {
+        self.is_serving() && self.was_new.load(Ordering::Relaxed)
+    }
+
     /// Whether the group sleeps, because nothing happens in it.
     pub fn is_asleep(&self) -> bool {
         self.asleep.load(Ordering::Relaxed)
@@ -394,8 +404,10 @@ impl ReplicaHandle {
         self.complete.fetch_max(micros, Ordering::AcqRel);
     }
 
-    /// The replica serves; no other node can lead until then.
-    pub(crate) fn serve(&self, now: Duration, until: Duration) {
+    /// The replica serves, from this state on; no other node can lead until then.
+    pub(crate) fn serve(&self, state: &PartitionState, now: Duration, until: Duration) {
+        let is_new = state.highest == Timestamp::ZERO && state.applied <= NEW_UP_TO;
+        self.was_new.store(is_new, Ordering::Relaxed);
         self.since.store(u64::try_from(now.as_micros()).unwrap_or(0), Ordering::Relaxed);
         self.set_lease(until);
         // Of an earlier time as leader.

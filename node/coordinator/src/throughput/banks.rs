@@ -97,8 +97,10 @@ fn grant(here: &impl Environment, id: AccountId, till: (NodeId, i64)) -> LeaderA
             let limit = books.till.as_ref()?.limit();
             // Another node has handed out the units since an earlier leadership.
             books.bank.take_if(|(since, _)| *since != leads_since);
-            let (_, bank) =
-                books.bank.get_or_insert_with(|| (leads_since, Bank::new(limit, saves_since)));
+            let (_, bank) = books.bank.get_or_insert_with(|| match replica.serves_since_new() {
+                true => (leads_since, Bank::full(limit, now)),
+                false => (leads_since, Bank::new(limit, saves_since)),
+            });
             Some(bank.grant(limit, till, now))
         });
         granted.map_or_else(

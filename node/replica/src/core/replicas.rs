@@ -355,7 +355,7 @@ impl LocalReplicas {
         let serves_anew = match (state, &mut *machine) {
             (Some(state), machine) if leads => {
                 machine.lead(state, group.handle());
-                group.serve(self.ticked);
+                group.serve(state, self.ticked);
                 true
             }
             (Some(state), Machine::Table(machine)) => {

@@ -152,7 +152,7 @@ async fn without_prometheus_units_rise_a_growing_partition_is_split_ahead_and_di
         orders["spec"]["partitioning"] = json!({"minPartitions": 1, "maxPartitionBytes": "4M"});
         let manifests = [nodes, orders];
         apply_all(namespace, &manifests).await;
-        let load = App::start(namespace, "orders", "flood").await;
+        let load = App::start(namespace, "orders", "trickle").await;
         namespace.until_status(TABLE, "units rise", |it| write_units(it) == 40).await;
         pool::has_one_event(namespace, "of orders is split: it has").await;
         load.kill().await;
