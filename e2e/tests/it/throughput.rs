@@ -1,5 +1,7 @@
 //! Tables get the units that they were given, and no more.
 
+mod transactions;
+
 use std::collections::HashMap;
 use std::time::Duration;
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use stator_model::{Access, ItemSize, KeyHash, LogIndex, PartitionId, planted};
 use stator_operation::read::{Part, PartContent};
+use stator_operation::transaction::Admission;
 use stator_operation::{CapacityUnits, ItemCommand};
 use stator_protocol::{ApiError, ErrorCode};
 use stator_replica::{
@@ -93,9 +94,12 @@ async fn ask_core(
         here.has_room()?;
     }
     // A follower only names the leader.
-    let ticket = match !command.is_free() && handle.is_serving() {
-        true => Some(throughput::admit(here, handle, command.table(), Access::Write).await?),
-        false => None,
+    let admission = command.admission().filter(|_| handle.is_serving());
+    let ticket = match admission {
+        Some(it) => {
+            Some(throughput::admit(here, handle, (command.table(), Access::Write), it).await?)
+        }
+        None => None,
     };
     here.step().await;
     let prefetched = prefetch(here.engine(), handle, &command);
@@ -119,13 +123,16 @@ async fn ask_core(
     if !here.send(Event::Write(request)) {
         return Ok(None);
     }
-    let answer = before(here, deadline, answered).await;
+    let mut answer = before(here, deadline, answered).await;
     // A condition that fails costs what it takes to write the item that it found.
     let refused = CapacityUnits::of_write(found, found);
     if let Some(ticket) = ticket {
         let units = units_of(answer.as_ref(), if is_prepare { refused.twice() } else { refused });
         loads::count_write(handle, &location, units);
         ticket.pay(units);
+        if let (Some(Admission::Whole), Some(Answer::Done(Err(error)))) = (admission, &mut answer) {
+            error.set_unpaid_halves(units.halves());
+        }
     } else if is_row {
         // It is free, and heats its partition all the same.
         loads::count_write(handle, &location, refused);
@@ -171,9 +178,9 @@ pub(crate) async fn look_up(
     {
         return Ok(None);
     }
-    let ticket = match part.is_charged() {
-        true => Some(throughput::admit(here, &handle, part.table, Access::Read).await?),
-        false => None,
+    let ticket = match part.admission() {
+        Some(it) => Some(throughput::admit(here, &handle, (part.table, Access::Read), it).await?),
+        None => None,
     };
     here.step().await;
     let found = readable(here, partition, read(here.engine(), &handle, &part.place))?;

@@ -11,6 +11,7 @@ use stator_model::{
 };
 use stator_operation::CapacityUnits;
 use stator_operation::feed::{Delivery, Feed, Taken};
+use stator_operation::transaction::Admission;
 use stator_replica::feed::{self, FeedRequest, IndexProgress, Portion};
 use stator_replica::{Event, NotDone, Published, ReplicaHandle, Upkeep};
 use stator_route::Leaders as _;
@@ -275,7 +276,8 @@ pub async fn take(here: &impl Environment, feed: Feed) -> Taken {
     // An index in debt takes nothing, and its lag holds up the writes of its table. Filling is free, and so are restores and imports.
     let mut ticket = None;
     if feed.changes.iter().any(|change| change.at.is_some()) && !is_loaded(here, feed.index) {
-        let Ok(admitted) = throughput::admit(here, &handle, feed.index, Access::Write).await else {
+        let id = (feed.index, Access::Write);
+        let Ok(admitted) = throughput::admit(here, &handle, id, Admission::AtReplica).await else {
             return Taken::No(Some(here.id()));
         };
         ticket = Some(admitted);

@@ -1,7 +1,7 @@
 //! Transactions: over any tables and partitions, strictly serializable with all other operations.
 //!
 //! ```text
-//! prepare each item ─► commit in the row ─► answer the client ─► finish each item
+//! admit ─► prepare each item ─► commit in the row ─► answer the client ─► finish each item
 //! ```
 //!
 //! A transaction happens at the moment when its row commits. From its last prepare to its first finish nothing changes what it has
@@ -10,6 +10,7 @@
 //!
 //! Nothing waits while it holds an intent, so nothing deadlocks.
 
+mod bill;
 mod finishing;
 mod get;
 mod intents;

@@ -16,7 +16,7 @@ use crate::local_index::{LocalIndexes, LocalWrites};
 use crate::merge::Merge;
 use crate::put_item::PutItem;
 use crate::recording::Recording;
-use crate::transaction::{Finish, Prepare, RowCommand};
+use crate::transaction::{Admission, Finish, Prepare, RowCommand};
 use crate::update_item::UpdateItem;
 use crate::{Written, global_index};
 
@@ -249,6 +249,14 @@ impl ItemCommand {
     /// Whether it takes no units: no client has asked for it, or it is paid with its prepares or in another region.
     pub fn is_free(&self) -> bool {
         self.is_by_service() || matches!(self, Self::Finish(_) | Self::Row(_) | Self::Merge(_))
+    }
+
+    /// Where it gets units of its table, if it takes any.
+    pub fn admission(&self) -> Option<Admission> {
+        if let Self::Prepare(prepare) = self {
+            return Some(prepare.admission);
+        }
+        (!self.is_free()).then_some(Admission::AtReplica)
     }
 
     /// Whether it has to wait until this intent of its item is finished.

@@ -18,6 +18,7 @@ use crate::capacity::CapacityUnits;
 use crate::get_item::GetItem;
 use crate::page::Page;
 use crate::streams::{DescribeStream, GetRecords, GetShardIterator};
+use crate::transaction::Admission;
 
 /// A read on its way, validated.
 #[derive(Debug)]
@@ -67,8 +68,8 @@ pub enum Place {
 pub enum Wanted {
     /// Its version and its size.
     Version {
-        /// Whether this look pays for the transaction's read of it.
-        is_charged: bool,
+        /// Where it gets its units, if this look counts as the transaction's read of the item.
+        charged: Option<Admission>,
     },
     /// The item too, if it has this version.
     Item(Version),
@@ -92,6 +93,13 @@ pub struct Versioned {
     pub size: ItemSize,
     /// The item, if it is there and was wanted.
     pub item: Option<SharedItem>,
+}
+
+impl Versioned {
+    /// What a transaction takes to read the item.
+    pub const fn units(&self) -> CapacityUnits {
+        CapacityUnits::of_read(self.size, true).twice()
+    }
 }
 
 /// A walk over the records of a shard, until the room is used up.
@@ -304,12 +312,14 @@ impl Part {
         }
     }
 
-    /// Whether it takes units of its table. Streams take none, and a transaction pays once for each item.
-    pub fn is_charged(&self) -> bool {
+    /// Where it gets units of its table, if it takes any. Streams take none, and a transaction pays once for each item.
+    pub fn admission(&self) -> Option<Admission> {
         match self.place {
-            Place::Item(_) | Place::Range(_) => self.table != TableId::TRANSACTIONS,
-            Place::Versioned(_, Wanted::Version { is_charged }) => is_charged,
-            Place::Versioned(_, Wanted::Item(_)) | Place::Shards(_) | Place::Changes(_) => false,
+            Place::Item(_) | Place::Range(_) => {
+                (self.table != TableId::TRANSACTIONS).then_some(Admission::AtReplica)
+            }
+            Place::Versioned(_, Wanted::Version { charged }) => charged,
+            Place::Versioned(_, Wanted::Item(_)) | Place::Shards(_) | Place::Changes(_) => None,
         }
     }
 
@@ -319,7 +329,7 @@ impl Part {
         let is_scan = || matches!(&self.place, Place::Range(walk) if walk.collection().is_none());
         match found {
             PartContent::Item(item) => of(item.as_ref().map_or(ItemSize(0), |item| item.size())),
-            PartContent::Versioned(found) if self.is_charged() => of(found.size).twice(),
+            PartContent::Versioned(found) if self.admission().is_some() => found.units(),
             PartContent::Versioned(_) => CapacityUnits::default(),
             // A page without items cannot end early: a Scan of many empty partitions might never have the units.
             PartContent::Rows(Rows { rows, .. }) if rows.is_empty() && is_scan() => {

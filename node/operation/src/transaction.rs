@@ -34,6 +34,28 @@ pub(crate) const ACTIONS: usize = 100;
 /// The most bytes of a transaction that writes, and of the items that one reads.
 const BYTES: usize = 4 << 20;
 
+/// Where work gets the units of its table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Admission {
+    /// The replica that does it admits it, and pays.
+    AtReplica,
+    /// The node that runs its transaction has admitted all of that, and pays.
+    Whole,
+}
+
+impl Admission {
+    /// That of the transactions of a cluster.
+    pub fn of(catalog: &Catalog) -> Self {
+        Self::whole_if(
+            catalog.meta().is_some_and(|it| it.level >= FeatureLevel::WHOLE_TRANSACTIONS),
+        )
+    }
+
+    pub(crate) const fn whole_if(is_whole: bool) -> Self {
+        if is_whole { Self::Whole } else { Self::AtReplica }
+    }
+}
+
 /// Whether all nodes of the cluster know transactions.
 ///
 /// # Errors

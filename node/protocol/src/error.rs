@@ -26,6 +26,8 @@ pub struct ApiError {
     detail: Option<Box<Detail>>,
     /// What throttles the request.
     reason: Option<Box<ThrottlingReason>>,
+    /// See [`Self::unpaid_halves`].
+    unpaid_halves: u32,
 }
 
 /// What an error shows beside its message.
@@ -46,7 +48,7 @@ impl ApiError {
     }
 
     const fn without_message(code: ErrorCode) -> Self {
-        Self { code, message: None, detail: None, reason: None }
+        Self { code, message: None, detail: None, reason: None, unpaid_halves: 0 }
     }
 
     /// A request that the service's rules refuse.
@@ -199,7 +201,8 @@ impl ApiError {
     pub fn conditional_check_failed(item: Option<Item>) -> Self {
         let code = ErrorCode::ConditionalCheckFailedException;
         let message = Some("The conditional request failed".into());
-        Self { code, message, detail: item.map(Detail::Item).map(Box::new), reason: None }
+        let detail = item.map(Detail::Item).map(Box::new);
+        Self { message, detail, ..Self::without_message(code) }
     }
 
     /// An INSERT of a key that an item has.
@@ -243,6 +246,7 @@ impl ApiError {
             message: message.map(Cow::Owned),
             detail: item.map(Detail::Item).map(Box::new),
             reason: reason.map(Box::new),
+            unpaid_halves: 0,
         }
     }
 

@@ -96,7 +96,7 @@ fn tables_of(work: &ItemWork) -> BTreeSet<TableId> {
         ItemWork::Batch(batch) => batch.commands().take(1).map(|it| it.table()).collect(),
         ItemWork::Read(command) => command.next().iter().map(|part| part.table).collect(),
         ItemWork::TransactWrite(write) => write.items().map(|(table, _)| table.id).collect(),
-        ItemWork::TransactGet(get) => get.first_looks(false).map(|part| part.table).collect(),
+        ItemWork::TransactGet(get) => get.items().map(|(table, _)| table).collect(),
         ItemWork::Statements(work) => work.plans.iter().map(|(table, _)| *table).collect(),
     }
 }

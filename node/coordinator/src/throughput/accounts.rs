@@ -117,7 +117,7 @@ impl Account {
         }
     }
 
-    pub(super) fn refused(&self) {
-        self.books().spent.refused += 1;
+    pub(super) fn refused(&self, items: u32) {
+        self.books().spent.refused += u64::from(items);
     }
 }

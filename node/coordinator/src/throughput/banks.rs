@@ -14,7 +14,6 @@ use stator_capacity::{Bank, Grant};
 use stator_model::{Access, Exceeded, NodeId, TableId};
 
 use super::accounts::{Account, AccountId};
-use super::least;
 use crate::{Environment, LeaderAnswer, Question, ask_leader};
 
 /// How long requests wait for a bank before their till goes on without it.
@@ -26,10 +25,11 @@ pub(super) async fn refill(
     here: &impl Environment,
     account: &Account,
     id: AccountId,
+    halves: u32,
 ) -> Result<(), Exceeded> {
     let _turn = account.asking.lock().await;
     loop {
-        if let Some(admitted) = account.admit(least(id.1), || here.now()) {
+        if let Some(admitted) = account.admit(halves, || here.now()) {
             return admitted;
         }
         let debt = account.books().till.as_mut().map_or(0, |till| till.ask(here.now()));

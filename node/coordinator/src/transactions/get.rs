@@ -1,5 +1,6 @@
 //! A transaction that reads: two looks at each item, again until nothing changes in between.
 
+use stator_model::Access;
 use stator_operation::read::{Part, PartContent, Versioned};
 use stator_operation::transaction::cancelled;
 use stator_operation::transaction::get::{Output, TransactGet};
@@ -7,6 +8,7 @@ use stator_protocol::ApiError;
 use stator_route::OnePart;
 
 use super::Pauses;
+use super::bill::Bill;
 use crate::{Environment, Noted, items};
 
 /// Carries it out.
@@ -14,10 +16,17 @@ use crate::{Environment, Noted, items};
 /// # Errors
 /// What the client gets instead.
 pub(crate) async fn get(here: &impl Environment, get: &TransactGet) -> Result<Output, ApiError> {
+    let mut unpaid =
+        Some(Bill::open(here, get.items().collect(), Access::Read).await.map_err(cancelled)?);
     let (mut until, mut pauses) = (None, Pauses::default());
     loop {
-        let first = look(here, get.first_looks(until.is_none()).collect()).await?;
-        let second = look(here, get.second_looks(&first)?).await?;
+        let charged = unpaid.as_ref().map(|bill| bill.admission);
+        let first = look(here, get.first_looks(charged).collect()).await;
+        if let Some(mut bill) = unpaid.take() {
+            bill.pay(&first, |found| found.units().halves());
+        }
+        let first = all_or_none(first)?;
+        let second = all_or_none(look(here, get.second_looks(&first)?).await)?;
         let conflict = match get.reply(&first, second) {
             Ok(output) => return Ok(output),
             Err(conflict) => conflict,
@@ -32,7 +41,7 @@ pub(crate) async fn get(here: &impl Environment, get: &TransactGet) -> Result<Ou
 }
 
 /// Reads all parts side by side.
-async fn look(here: &impl Environment, parts: Vec<Part>) -> Result<Vec<Versioned>, ApiError> {
+async fn look(here: &impl Environment, parts: Vec<Part>) -> Vec<Result<Versioned, ApiError>> {
     let mut reads = Vec::new();
     for part in parts {
         reads.push(items::read(here, OnePart::Wanted(part)));
@@ -44,7 +53,10 @@ async fn look(here: &impl Environment, parts: Vec<Part>) -> Result<Vec<Versioned
         | PartContent::Shards(_)
         | PartContent::Changes(_) => Err(ApiError::internal()),
     };
-    let results: Vec<_> = here.all(reads).await.into_iter().map(versioned).collect();
+    here.all(reads).await.into_iter().map(versioned).collect()
+}
+
+fn all_or_none(results: Vec<Result<Versioned, ApiError>>) -> Result<Vec<Versioned>, ApiError> {
     if results.iter().all(Result::is_ok) {
         return results.into_iter().collect();
     }

@@ -5,21 +5,26 @@ use std::time::Duration;
 use bytes::Bytes;
 use prost::Message;
 use stator_catalog::Command;
-use stator_model::{HashSecret, Location, NodeId, PartitionId, TableId};
+use stator_model::{Access, HashSecret, Location, NodeId, PartitionId, TableId};
 
 use super::settle;
 use crate::tables::propose;
-use crate::{DEADLINE, Environment, LeaderAnswer, Question, ask_leader, replica};
+use crate::{DEADLINE, Environment, LeaderAnswer, Question, ask_leader, replica, within};
 
 const VERSION: u8 = 1;
 /// How long a leader may take.
 const PATIENCE: Duration = Duration::from_secs(3);
+/// How long a transaction waits to learn whether a partition has units.
+const UNITS_PATIENCE: Duration = Duration::from_millis(250);
 
-/// The catalog is asked to make the table of rows. Any other group is asked to [`settle`].
+/// The catalog is asked to make the table of rows. Any other group is asked for its units, or else to [`settle`].
 #[derive(Clone, Copy, PartialEq, Message)]
 struct Ask {
     #[prost(uint64, tag = "1")]
     group: u64,
+    /// Present if it is asked whether it has units: `true` for those of writes, `false` for those of reads.
+    #[prost(bool, optional, tag = "2")]
+    units: Option<bool>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -32,11 +37,24 @@ struct Answer {
     /// Where the range of a partition ends, if it does.
     #[prost(bytes = "bytes", optional, tag = "3")]
     end: Option<Bytes>,
+    /// It has none of the units that it was asked for.
+    #[prost(bool, tag = "4")]
+    is_throttled: bool,
+}
+
+/// Whether the leader of a partition says in time that it has served all that one of DynamoDB would.
+pub(super) async fn is_throttled(
+    here: &impl Environment,
+    partition: PartitionId,
+    access: Access,
+) -> bool {
+    let answer = ask(here, partition, Some(access), here.now() + UNITS_PATIENCE);
+    within(here, UNITS_PATIENCE, answer).await.flatten().is_some_and(|it| it.is_throttled)
 }
 
 /// Has the catalog make the table of rows, unless it has; `None` if that is not known in time.
 pub(super) async fn make_table(here: &impl Environment, deadline: Duration) -> Option<()> {
-    ask(here, PartitionId::CATALOG, deadline).await.map(drop)
+    ask(here, PartitionId::CATALOG, None, deadline).await.map(drop)
 }
 
 /// Has all partitions of a table finish the attempts that have committed by now; `None` if one does not.
@@ -46,19 +64,25 @@ pub(super) async fn settle_table(here: &impl Environment, table: TableId) -> Opt
         let location = Location::from_bytes(start.clone());
         let partition =
             here.view(|it| it.catalog.locate(table, &location).map(|found| found.id))?;
-        next = ask(here, partition, here.now() + DEADLINE).await?.end;
+        next = ask(here, partition, None, here.now() + DEADLINE).await?.end;
         // IMPORTANT: it may have been split, and the catalog here does not show its child yet.
         next.as_ref().is_none_or(|end| *end > start).then_some(())?;
     }
     Some(())
 }
 
-async fn ask(here: &impl Environment, group: PartitionId, deadline: Duration) -> Option<Answer> {
+async fn ask(
+    here: &impl Environment,
+    group: PartitionId,
+    units: Option<Access>,
+    deadline: Duration,
+) -> Option<Answer> {
+    let question = Ask { group: group.get(), units: units.map(|it| it == Access::Write) };
     let ask = |node| async move {
         let answer = match node == here.id() {
-            true => Some(answer_here(here, group).await),
+            true => Some(answer_here(here, question).await),
             false => {
-                let question = seal(&Ask { group: group.get() });
+                let question = seal(&question);
                 let answer = here.ask(node, Question::Transactions, question, PATIENCE).await;
                 answer.ok().and_then(|answer| open::<Answer>(&answer))
             }
@@ -74,14 +98,20 @@ async fn ask(here: &impl Environment, group: PartitionId, deadline: Duration) ->
 /// Answers another node.
 pub async fn answer(here: &impl Environment, question: &[u8]) -> Bytes {
     match open::<Ask>(question) {
-        Some(ask) => seal(&answer_here(here, PartitionId::new(ask.group)).await),
+        Some(ask) => seal(&answer_here(here, ask).await),
         None => Bytes::new(),
     }
 }
 
-async fn answer_here(here: &impl Environment, group: PartitionId) -> Answer {
+async fn answer_here(here: &impl Environment, ask: Ask) -> Answer {
+    let group = PartitionId::new(ask.group);
     let Some(handle) = replica(here, group) else { return Answer::default() };
-    let is_done = if group == PartitionId::CATALOG {
+    let mut is_throttled = false;
+    let is_done = if let Some(writes) = ask.units {
+        let access = if writes { Access::Write } else { Access::Read };
+        is_throttled = !handle.meter().admit(access, 0, here.now());
+        handle.is_serving()
+    } else if group == PartitionId::CATALOG {
         let secret =
             HashSecret::from_bytes(here.secret().first_chunk().copied().unwrap_or_default());
         matches!(propose(here, Command::CreateTransactionTable(secret)).await, Ok(Ok(_)))
@@ -89,7 +119,12 @@ async fn answer_here(here: &impl Environment, group: PartitionId) -> Answer {
         Box::pin(settle(here, &handle, here.now() + PATIENCE)).await
     };
     // IMPORTANT: the range after that. It only gets smaller.
-    Answer { is_done, leader: handle.leader().map(NodeId::get), end: handle.range().end }
+    Answer {
+        is_done,
+        leader: handle.leader().map(NodeId::get),
+        end: handle.range().end,
+        is_throttled,
+    }
 }
 
 fn seal(message: &impl Message) -> Bytes {
@@ -98,4 +133,17 @@ fn seal(message: &impl Message) -> Bytes {
 
 fn open<M: Message + Default>(bytes: &[u8]) -> Option<M> {
     M::decode(bytes.strip_prefix(&[VERSION])?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_bytes_of_questions_and_answers_never_change() {
+        assert_eq!(*seal(&Ask { group: 7, units: None }), *b"\x01\x08\x07");
+        assert_eq!(*seal(&Ask { group: 7, units: Some(false) }), *b"\x01\x08\x07\x10\x00");
+        let answer = Answer { is_done: true, leader: Some(2), end: None, is_throttled: true };
+        assert_eq!(*seal(&answer), *b"\x01\x08\x01\x10\x02\x20\x01");
+    }
 }

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use stator_model::{AttemptId, RowKey, Timestamp, planted};
+use stator_model::{Access, AttemptId, RowKey, Timestamp, planted};
 use stator_operation::Written;
 use stator_operation::transaction::write::{Output, Prepared, TransactWrite};
-use stator_operation::transaction::{Outcome, Row, RowChange, cancelled};
+use stator_operation::transaction::{Admission, Outcome, Row, RowChange, cancelled};
 use stator_protocol::{ApiError, ErrorCode};
 
+use super::bill::Bill;
 use super::finishing::{Holding, Standing};
 use super::rows::{self, Rows};
 use super::{Pauses, upkeep};
@@ -45,10 +46,15 @@ pub(crate) async fn write(
     let rows = Rows::find(here).await?;
     let row = transaction.row().unwrap_or_else(|| RowKey(random(here)));
     let run = Run { here, transaction, rows, row, deadline };
+    let items = transaction.items().map(|(table, location)| (table.id, location)).collect();
+    let mut bill = match Bill::open(here, items, Access::Write).await {
+        Ok(bill) => bill,
+        Err(reasons) => return run.refuse(reasons).await,
+    };
     let until = here.now() + here.settings().transactions.patience;
     let (mut attempts, mut after, mut pauses) = (0, Timestamp::ZERO, Pauses::default());
     loop {
-        let failed = match run.attempt(after).await? {
+        let failed = match run.attempt(after, &mut bill).await? {
             Ok(output) => return Ok(output),
             Err(failed) => failed,
         };
@@ -108,13 +114,18 @@ impl<E: Environment> Run<'_, E> {
     }
 
     /// One attempt, whose prepares get timestamps after this one.
-    async fn attempt(&self, after: Timestamp) -> Result<Result<Output, Failed>, ApiError> {
+    async fn attempt(
+        &self,
+        after: Timestamp,
+        bill: &mut Bill,
+    ) -> Result<Result<Output, Failed>, ApiError> {
         let Self { here, transaction, .. } = *self;
         let attempt = AttemptId(random(here));
         let holding = Holding::begin(here, (attempt, self.row), transaction.items());
         let mut holding =
             within(here, self.remaining(), holding).await.ok_or_else(ApiError::unavailable)?;
-        let mut results = self.prepare(attempt, after).await;
+        let mut results = self.prepare(attempt, after, bill.admission).await;
+        bill.pay(&results, |written| written.consumed().of_table().halves());
         if planted!(UnansweredIsPrepared)
             && results.iter().all(may_be_done)
             && results.iter().any(Result::is_ok)
@@ -146,10 +157,11 @@ impl<E: Environment> Run<'_, E> {
         &self,
         attempt: AttemptId,
         after: Timestamp,
+        admission: Admission,
     ) -> Vec<Result<Written, ApiError>> {
         let limit = self.here.settings().transactions.prepared_within.min(self.remaining());
         let mut prepares = Vec::new();
-        for command in self.transaction.prepares((attempt, self.row), after) {
+        for command in self.transaction.prepares((attempt, self.row), after, admission) {
             prepares.push(within(self.here, limit, items::write(self.here, command.into())));
         }
         let results = self.here.all(prepares).await.into_iter();

@@ -5,12 +5,11 @@
 
 use std::fmt;
 
-use stator_model::{Access, ItemSize, SharedItem, planted};
+use stator_model::{Access, ItemSize, Location, SharedItem, TableId, planted};
 use stator_protocol::{ApiError, JsonWriter};
 
-use super::check_bytes;
 use super::tables::Tables;
-use crate::capacity::CapacityUnits;
+use super::{Admission, check_bytes};
 use crate::get_item::GetItem;
 use crate::projected::projected;
 use crate::read::{Part, Place, Version, Versioned, Wanted};
@@ -25,6 +24,11 @@ impl TransactGet {
         Self(gets)
     }
 
+    /// Its items, in the order of its actions.
+    pub fn items(&self) -> impl Iterator<Item = (TableId, &Location)> {
+        self.0.iter().map(|get| (get.table, &get.location))
+    }
+
     fn parts(&self, wanted: impl Iterator<Item = Wanted>) -> impl Iterator<Item = Part> {
         self.0.iter().zip(wanted).map(|(get, wanted)| Part {
             table: get.table,
@@ -34,8 +38,8 @@ impl TransactGet {
     }
 
     /// The first looks. They are charged once, however often they are repeated.
-    pub fn first_looks(&self, is_charged: bool) -> impl Iterator<Item = Part> {
-        self.parts(std::iter::repeat(Wanted::Version { is_charged }))
+    pub fn first_looks(&self, charged: Option<Admission>) -> impl Iterator<Item = Part> {
+        self.parts(std::iter::repeat(Wanted::Version { charged }))
     }
 
     /// The second looks, after the first have found this.
@@ -61,10 +65,9 @@ impl TransactGet {
             ));
         }
         let mut output = Output { items: Vec::new(), tables: Tables::new(Access::Read) };
-        for (get, Versioned { size, item, .. }) in self.0.iter().zip(second) {
-            let units = CapacityUnits::of_read(size, true).twice();
-            output.tables.add((get.table, &get.charge), units.into(), None);
-            let item = item.map(|item| projected(get.projection.as_ref(), item));
+        for (get, found) in self.0.iter().zip(second) {
+            output.tables.add((get.table, &get.charge), found.units().into(), None);
+            let item = found.item.map(|item| projected(get.projection.as_ref(), item));
             output.items.push(item.filter(|item| item.size() != ItemSize(0)));
         }
         Ok(output)

@@ -8,6 +8,7 @@ use stator_model::{
 };
 use stator_protocol::ApiError;
 
+use super::Admission;
 use crate::capacity::{CapacityUnits, Charge};
 use crate::local_index::LocalIndexes;
 use crate::options::ReturnItemCollectionMetrics;
@@ -24,6 +25,8 @@ pub struct Prepare {
     pub row: RowKey,
     /// Its timestamp is to be after this one.
     pub after: Timestamp,
+    /// Where it gets its units.
+    pub admission: Admission,
 }
 
 /// What a prepare answers of its intent.
@@ -39,9 +42,10 @@ impl Prepare {
         action: ItemCommand,
         (attempt, row): (AttemptId, RowKey),
         after: Timestamp,
+        admission: Admission,
     ) -> Option<Self> {
         let is_action = !action.is_free() && !matches!(action, ItemCommand::Prepare(_));
-        is_action.then(|| Self { action: Box::new(action), attempt, row, after })
+        is_action.then(|| Self { action: Box::new(action), attempt, row, after, admission })
     }
 
     pub(crate) fn action(&self) -> &ItemCommand {

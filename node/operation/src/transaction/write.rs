@@ -9,7 +9,7 @@ use stator_model::{Access, AttemptId, Commit, Location, RowKey, TableDescription
 use stator_protocol::{ApiError, JsonWriter};
 
 use super::tables::Tables;
-use super::{Committed, Prepare, RowChange, Try};
+use super::{Admission, Committed, Prepare, RowChange, Try};
 use crate::capacity::{CapacityUnits, Consumed};
 use crate::{ItemCommand, Written, wire};
 
@@ -68,9 +68,10 @@ impl TransactWrite {
         &self,
         attempt: (AttemptId, RowKey),
         after: Timestamp,
+        admission: Admission,
     ) -> impl Iterator<Item = ItemCommand> {
         self.actions.iter().map(move |action| {
-            let prepare = Prepare::new(action.clone(), attempt, after);
+            let prepare = Prepare::new(action.clone(), attempt, after, admission);
             ItemCommand::Prepare(prepare.expect("a transaction is made of actions"))
         })
     }

@@ -13,6 +13,7 @@ use crate::page::PAGE_BYTES;
 use crate::read::{
     ChangeWalk, IndexSource, Order, Part, Place, Room, Source, Version, Walk, Wanted,
 };
+use crate::transaction::Admission;
 
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct PartMessage {
@@ -49,6 +50,9 @@ struct WantedMessage {
     /// The item is wanted if it has this version.
     #[prost(message, optional, tag = "3")]
     version: Option<VersionMessage>,
+    /// Its transaction was admitted as a whole.
+    #[prost(bool, tag = "4")]
+    is_admitted: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]
@@ -139,12 +143,13 @@ pub(super) fn message(part: &Part) -> PartMessage {
     let place = match &part.place {
         Place::Item(location) => PlaceMessage::Item(Bytes::copy_from_slice(location.as_bytes())),
         Place::Versioned(location, wanted) => {
-            let (is_charged, version) = match *wanted {
-                Wanted::Version { is_charged } => (is_charged, None),
-                Wanted::Item(version) => (false, Some(version.into())),
+            let (charged, version) = match *wanted {
+                Wanted::Version { charged } => (charged, None),
+                Wanted::Item(version) => (None, Some(version.into())),
             };
             let location = Bytes::copy_from_slice(location.as_bytes());
-            PlaceMessage::Versioned(WantedMessage { location, is_charged, version })
+            let (is_charged, is_admitted) = (charged.is_some(), charged == Some(Admission::Whole));
+            PlaceMessage::Versioned(WantedMessage { location, is_charged, version, is_admitted })
         }
         Place::Range(walk) => PlaceMessage::Walk(walk_message(walk)),
         Place::Shards(partition) => PlaceMessage::Shards(partition.get()),
@@ -202,9 +207,9 @@ pub(super) fn part(message: PartMessage, catalog: &Catalog) -> Result<Part, Erro
     };
     let place = match message.place.ok_or(Error::Field("place"))? {
         PlaceMessage::Item(location) => Place::Item(located(location)?),
-        PlaceMessage::Versioned(WantedMessage { location, is_charged, version }) => {
-            let wanted =
-                version.map_or(Wanted::Version { is_charged }, |it| Wanted::Item(it.into()));
+        PlaceMessage::Versioned(WantedMessage { location, is_charged, version, is_admitted }) => {
+            let charged = is_charged.then_some(Admission::whole_if(is_admitted));
+            let wanted = version.map_or(Wanted::Version { charged }, |it| Wanted::Item(it.into()));
             Place::Versioned(located(location)?, wanted)
         }
         PlaceMessage::Walk(message) => Place::Range(walk(message, table)?),

@@ -21,6 +21,9 @@ pub(super) struct RefusalMessage {
     /// Why. Older nodes throttle only writes, and send none.
     #[prost(string, optional, tag = "5")]
     reason: Option<String>,
+    /// Only in the answer to a prepare whose transaction was admitted as a whole.
+    #[prost(uint32, tag = "6")]
+    unpaid_halves: u32,
 }
 
 /// The codes by their numbers, counted from 1.
@@ -123,6 +126,7 @@ pub(super) fn message(error: &ApiError) -> RefusalMessage {
         item: error.item().map(bytes),
         throttled: error.throttling_reason().map(|it| it.resource.clone()),
         reason: error.throttling_reason().map(|it| it.reason.clone()),
+        unpaid_halves: error.unpaid_halves(),
     }
 }
 
@@ -143,7 +147,8 @@ pub(super) fn error(message: RefusalMessage, may_show: bool) -> Result<ApiError,
     });
     let item = message.item.map(binary::parse_attributes).transpose();
     let item = item.map_err(|source| Error::Attributes { field: "item", source })?;
-    let error = ApiError::from_parts(code, message.message, item, reason);
+    let mut error = ApiError::from_parts(code, message.message, item, reason);
+    error.set_unpaid_halves(message.unpaid_halves);
     if error.throttling_reason().is_some() && !error.is_throttled() {
         return Err(Error::Field("throttled"));
     }

@@ -9,7 +9,7 @@ use stator_model::{AttemptId, Commit, RowKey, TableDescription, TableId, Timesta
 use super::Error;
 use super::command::location_of;
 use crate::ItemCommand;
-use crate::transaction::{ChangeMessage, Finish, Prepare, RowCommand};
+use crate::transaction::{Admission, ChangeMessage, Finish, Prepare, RowCommand};
 
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct PrepareMessage {
@@ -19,6 +19,9 @@ pub(super) struct PrepareMessage {
     row: Vec<u8>,
     #[prost(fixed64, tag = "3")]
     after: u64,
+    /// Its transaction was admitted as a whole.
+    #[prost(bool, tag = "4")]
+    is_admitted: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -49,14 +52,16 @@ fn id(field: &'static str, bytes: Vec<u8>) -> Result<[u8; 16], Error> {
 impl From<&Prepare> for PrepareMessage {
     fn from(prepare: &Prepare) -> Self {
         let (attempt, row) = (prepare.attempt.0.to_vec(), prepare.row.0.to_vec());
-        Self { attempt, row, after: prepare.after.bits() }
+        let is_admitted = prepare.admission == Admission::Whole;
+        Self { attempt, row, after: prepare.after.bits(), is_admitted }
     }
 }
 
 impl PrepareMessage {
     pub(super) fn command(self, action: ItemCommand) -> Result<ItemCommand, Error> {
         let attempt = (AttemptId(id("attempt", self.attempt)?), RowKey(id("row", self.row)?));
-        let prepare = Prepare::new(action, attempt, timestamp(self.after)?);
+        let admission = Admission::whole_if(self.is_admitted);
+        let prepare = Prepare::new(action, attempt, timestamp(self.after)?, admission);
         prepare.map(ItemCommand::Prepare).ok_or(Error::Field("action"))
     }
 }

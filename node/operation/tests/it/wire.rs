@@ -8,12 +8,13 @@ use proptest::prelude::*;
 use stator_model::rules::ValueRule;
 use stator_model::value::SetError;
 use stator_model::{
-    AttributeValue, Item, ItemView as _, KeyRange, NodeId, PartitionId, Shard, SharedItem,
-    Timestamp, UnixMillis, binary, to_item,
+    AttemptId, AttributeValue, Item, ItemView as _, KeyRange, NodeId, PartitionId, RowKey, Shard,
+    SharedItem, Timestamp, UnixMillis, binary, to_item,
 };
 use stator_operation::read::{
     ChangeWalk, Changes, LoggedChange, Part, PartContent, Place, Room, Row, Rows, Shards, Source,
 };
+use stator_operation::transaction::Admission;
 use stator_operation::wire::{
     Error, NotDone, ReadAnswer, Request, Work, WriteAnswer, read_request, write_request,
 };
@@ -154,6 +155,50 @@ fn the_bytes_of_requests_never_change() {
             TIME
         );
     }
+}
+
+#[test]
+fn the_bytes_of_a_transaction_say_whether_it_was_admitted_as_a_whole() {
+    let world = world();
+    let body = |action| {
+        format!(
+            r#"{{"TransactItems":[{{"{action}":{{"TableName":"ttt","Key":{{"pk":{{"S":"k"}}}}}}}}]}}"#
+        )
+    };
+    let write = work(&world, Operation::TransactWriteItems, &body("Delete"));
+    let get = work(&world, Operation::TransactGetItems, &body("Get"));
+    let (ItemWork::TransactWrite(write), ItemWork::TransactGet(get)) = (write, get) else {
+        panic!("no transactions")
+    };
+    let attempt = (AttemptId([1; 16]), RowKey([2; 16]));
+    let prepare = |admission| write.prepares(attempt, Timestamp::ZERO, admission).next().unwrap();
+    let mut bytes = Vec::new();
+    for admission in [Admission::AtReplica, Admission::Whole] {
+        let look = get.first_looks(Some(admission)).next().unwrap();
+        for request in [write_request(&prepare(admission), TIME), read_request(&look, TIME)] {
+            bytes.push(without_chance(&request, &world));
+            let decoded = match Request::decode(request, world.catalog()).unwrap().work {
+                Work::Write(command) => command.admission(),
+                Work::Read(part) => part.admission(),
+            };
+            assert_eq!(decoded, Some(admission));
+        }
+    }
+    let mut error =
+        ApiError::from_parts(ErrorCode::ConditionalCheckFailedException, None, None, None);
+    error.set_unpaid_halves(8);
+    let answer = WriteAnswer::Done(Err(error.clone())).encode();
+    bytes.push(hex(&answer));
+    let decoded = WriteAnswer::decode(answer, &prepare(Admission::Whole));
+    assert!(matches!(decoded, Ok(WriteAnswer::Done(Err(it))) if it == error));
+    let golden = [
+        "0108ac0212510a10ttt10011a0374747432005a0d0a0bhash6b00018201240a1001010101010101010101010101010101121002020202020202020202020202020202",
+        "0108ac021a250a10ttt10013a0f0a0bhash6b00011001",
+        "0108ac0212530a10ttt10011a0374747432005a0d0a0bhash6b00018201260a10010101010101010101010101010101011210020202020202020202020202020202022001",
+        "0108ac021a270a10ttt10013a110a0bhash6b000110012001",
+        "011204080c3008",
+    ];
+    assert_eq!(bytes, golden);
 }
 
 #[test]

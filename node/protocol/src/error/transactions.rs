@@ -44,6 +44,16 @@ impl ApiError {
         }
     }
 
+    /// The half units that a refused action has cost, if its transaction pays for it. Clients do not see them.
+    pub const fn unpaid_halves(&self) -> u32 {
+        self.unpaid_halves
+    }
+
+    /// Sets [`Self::unpaid_halves`].
+    pub const fn set_unpaid_halves(&mut self, halves: u32) {
+        self.unpaid_halves = halves;
+    }
+
     /// What this is called as the reason of an action; `None` if it fails the whole request instead.
     pub fn reason_code(&self) -> Option<&'static str> {
         const CODES: [(ErrorCode, &str); 7] = [

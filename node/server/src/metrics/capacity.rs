@@ -34,8 +34,8 @@ fn counters() -> prometheus::Result<[CounterVec; 2]> {
     Ok([
         counter(
             "stator_capacity_consumed_units_total",
-            "Capacity units that the replicas on this node have served, by kind: read or write. Only \
-             the first 1,000 tables by name have series.",
+            "Capacity units that this node has served, by kind: read or write. A transaction counts at \
+             the node that runs it. Only the first 1,000 tables by name have series.",
         )?,
         counter(
             "stator_capacity_refused_total",

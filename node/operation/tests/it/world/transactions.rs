@@ -10,7 +10,7 @@ use stator_operation::read::{Part, PartContent, Version, Versioned, Wanted};
 use stator_operation::transaction::get::{self, TransactGet};
 use stator_operation::transaction::write::{self, TransactWrite};
 use stator_operation::transaction::{
-    Finish, Outcome, Row, RowChange, RowCommand, cancelled, row_location,
+    Admission, Finish, Outcome, Row, RowChange, RowCommand, cancelled, row_location,
 };
 use stator_protocol::ApiError;
 
@@ -35,7 +35,7 @@ impl World {
             }
             self.items.remove(&(rows.id, row_location(&rows, key)));
         }
-        let prepares = transaction.prepares((attempt, key), Timestamp::ZERO);
+        let prepares = transaction.prepares((attempt, key), Timestamp::ZERO, Admission::Whole);
         let results: Vec<_> = prepares.map(|command| self.write(&command)).collect();
         let (commit, answer) = if results.iter().all(Result::is_ok) {
             let prepared = transaction.prepared(attempt, results.into_iter().flatten().collect());
@@ -62,7 +62,7 @@ impl World {
             let PartContent::Versioned(found) = found else { panic!("no version") };
             found
         };
-        let first: Vec<_> = transaction.first_looks(true).map(look).collect();
+        let first: Vec<_> = transaction.first_looks(Some(Admission::Whole)).map(look).collect();
         let second = transaction.second_looks(&first)?.into_iter().map(look).collect();
         transaction.reply(&first, second)
     }
