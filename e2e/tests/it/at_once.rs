@@ -6,7 +6,7 @@ use std::net::{Ipv6Addr, SocketAddr, TcpListener, TcpStream};
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::types::{
     AttributeValue, BillingMode, CreateGlobalSecondaryIndexAction, GlobalSecondaryIndex,
-    GlobalSecondaryIndexUpdate, KeyType, Projection, ProjectionType,
+    GlobalSecondaryIndexUpdate, KeyType, Projection, ProjectionType, Put, TransactWriteItem,
 };
 use stator_e2e::client::{KeyAttribute, client, status};
 use stator_e2e::cluster::admin;
@@ -34,6 +34,27 @@ async fn tables_and_indexes_are_there_once_they_are_answered() {
             assert_eq!(count(&client, "by-color", "color").await, 1, "turn {turn}, {nodes} nodes");
             client.delete_table().table_name("pets").send().await.expect("is there");
             assert_eq!(status(&client, "pets").await, None);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn an_index_has_a_transaction_once_that_is_answered() {
+    for nodes in [1, 3] {
+        let mut site = Site::new();
+        site.add_argument(format!("--nodes={nodes}"));
+        let node = site.start().await;
+        let client = client(&node);
+        create(&client).await;
+        for turn in 1..=20 {
+            let request = (0..50).fold(client.transact_write_items(), |request, at| {
+                let put = Put::builder().table_name("pets");
+                let put = put.item("pk", AttributeValue::S(format!("{turn}-{at}")));
+                let put = put.item("owner", AttributeValue::S("Ann".into())).build().unwrap();
+                request.transact_items(TransactWriteItem::builder().put(put).build())
+            });
+            request.send().await.unwrap();
+            assert_eq!(count(&client, "by-owner", "owner").await, 50 * turn, "{nodes} nodes");
         }
     }
 }

@@ -24,7 +24,7 @@ use std::time::Duration;
 pub use self::finishing::{Finishing, Transactions};
 pub(crate) use self::get::get;
 pub(crate) use self::intents::{Waiting, make_way, settle};
-pub use self::question::answer;
+pub use self::question::{answer, settle_tables};
 pub(crate) use self::write::write;
 use crate::Environment;
 

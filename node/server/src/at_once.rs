@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use stator_admin::api::{Failure, Reset};
 use stator_catalog::AccessKey;
-use stator_coordinator::indexes;
+use stator_coordinator::{indexes, transactions};
 use stator_model::{RemoteCluster, TableId, TableStatus};
 use stator_operation::{BackupChange, ItemRequest, Reply, Request, TableReference};
 use stator_protocol::ApiError;
@@ -107,6 +107,17 @@ impl AtOnce {
         }
     }
 
+    /// Finishes the transactions that have committed. They are answered before that, and only then do indexes, streams and the counts
+    /// of a table get their writes.
+    async fn finish_transactions(&self) {
+        let all = async {
+            for node in &self.nodes {
+                transactions::settle_tables(&**node).await;
+            }
+        };
+        _ = tokio::time::timeout(PATIENCE, Box::pin(all)).await;
+    }
+
     /// Waits until a global index has all that its table has, if it is one.
     async fn catch_up(&self, table: &TableReference, index: &str) {
         let Some(name) = self.node.name_of(table) else { return };
@@ -116,6 +127,7 @@ impl AtOnce {
             Some((table.id, index.id))
         });
         let Some((table, index)) = index else { return };
+        self.finish_transactions().await;
         let until = clock::running() + PATIENCE;
         // Of all replicas: while a partition changes its leader, none leads.
         let changes = self.nodes.iter().flat_map(|node| indexes::changes_of(&**node, table));
@@ -137,6 +149,9 @@ impl Service for AtOnce {
             && let Some((table, index)) = ItemRequest::index(items)
         {
             self.catch_up(table, index).await;
+        }
+        if matches!(request, Request::Stream(_) | Request::DescribeTable(_) | Request::Alter(_)) {
+            self.finish_transactions().await;
         }
         let after = self.after(&request);
         let reply = self.node.call(request, sent).await?;

@@ -1,5 +1,6 @@
 //! What only the leader of a group can do for transactions, and how it is asked: `version 1 byte │ protobuf`, both ways.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -7,6 +8,7 @@ use prost::Message;
 use stator_catalog::Command;
 use stator_model::{Access, HashSecret, Location, NodeId, PartitionId, TableId};
 
+use super::intents::table_of;
 use super::settle;
 use crate::tables::propose;
 use crate::{DEADLINE, Environment, LeaderAnswer, Question, ask_leader, replica, within};
@@ -69,6 +71,19 @@ pub(super) async fn settle_table(here: &impl Environment, table: TableId) -> Opt
         next.as_ref().is_none_or(|end| *end > start).then_some(())?;
     }
     Some(())
+}
+
+/// Likewise for all tables of which a replica here has intents, as far as their leaders answer.
+pub async fn settle_tables(here: &impl Environment) {
+    let holding: Vec<_> = here.view(|picture| {
+        let holding = picture.replicas.values().filter(|it| it.may_have_intents());
+        holding.filter(|it| it.intents().is_some_and(|all| !all.is_empty())).cloned().collect()
+    });
+    let tables: BTreeSet<_> =
+        holding.iter().filter_map(|it| Some(table_of(here, it)?.id)).collect();
+    for table in tables {
+        settle_table(here, table).await;
+    }
 }
 
 async fn ask(
