@@ -214,6 +214,8 @@ defects! {
     WritesPassIntents,
     /// Reads do not ask what became of the intents of their items.
     ReadsPassIntents,
+    /// Eventually consistent reads take held items as the store has them.
+    EventualReadsPassIntents,
     /// A new leader evaluates without the intents that its partition has.
     LeadsWithoutIntents,
     /// A reader looks for intents after it has read the item.

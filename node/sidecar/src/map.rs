@@ -22,12 +22,15 @@ const KEPT: Duration = Duration::from_secs(300);
 const TABLES: usize = 1_000;
 /// What nodes allow unless they are set otherwise.
 const STALENESS: Duration = Duration::from_secs(1);
+/// Older nodes may pass over a transaction until its partitions have finished it. That takes milliseconds, or seconds if nodes fail.
+const UNFINISHED: Duration = Duration::from_secs(60);
 
 /// See the module.
 #[derive(Default)]
 pub(crate) struct Map {
     tables: BTreeMap<String, Slot>,
     staleness: Option<Duration>,
+    staleness_covers_transactions: bool,
     /// Rises whenever a key gets another hash than it had.
     generation: u64,
 }
@@ -66,6 +69,11 @@ impl Map {
     /// For how long a replica may lack a write. It has room for the slow clock of a node.
     pub(crate) fn staleness(&self) -> Duration {
         self.staleness.unwrap_or(STALENESS).saturating_mul(5) / 4
+    }
+
+    /// For how long a read may lack a transaction; `None` if that is as for any write.
+    pub(crate) fn transaction_lag(&self) -> Option<Duration> {
+        (!self.staleness_covers_transactions).then_some(UNFINISHED)
     }
 
     /// The nodes that have these items, the leader first.
@@ -111,6 +119,7 @@ impl Map {
         self.slot(name).not_before = now + pause;
         let Some(routes) = routes else { return };
         self.staleness = Some(Duration::from_millis(routes.staleness_millis));
+        self.staleness_covers_transactions = routes.staleness_covers_transactions;
         let (table, slot) = (Table::new(routes), self.slot(name));
         let secret = |table: &Option<Table>| table.as_ref().map(|table| table.secret);
         let has_other_hashes = slot.table.is_some() && secret(&slot.table) != secret(&table);
@@ -168,5 +177,35 @@ impl Table {
         let Some(found) = all.find(|it| it.id == partition.get()) else { return false };
         let at = found.nodes.iter().position(|replica| *replica == node.get());
         at.inspect(|at| found.nodes.swap(0, *at)).is_some()
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::*;
+
+    /// The routes of a cluster of two nodes, with these members beside those that all versions send.
+    pub(crate) fn routes(more: &str) -> Routes {
+        let text = format!(
+            r#"{{{more}"Cluster":"c","StalenessMillis":1000,"HashSecret":{:?},"Partitions":[],"Indexes":[],
+            "Nodes":[{{"Id":1,"Address":"a:1","Zone":"a"}},{{"Id":2,"Address":"b:1","Zone":"b"}}],
+            "Keys":{{"Partition":[["pk","S"]],"Sort":[]}}}}"#,
+            [0; 16]
+        );
+        serde_json::from_str(&text).expect("they are routes")
+    }
+
+    #[test]
+    fn transactions_lag_for_a_minute_unless_the_cluster_says_otherwise() {
+        let mut map = Map::default();
+        assert_eq!(map.transaction_lag(), Some(UNFINISHED));
+        for (more, lag) in [
+            (r#""OfALaterVersion":1,"#, Some(UNFINISHED)),
+            (r#""StalenessCoversTransactions":false,"#, Some(UNFINISHED)),
+            (r#""StalenessCoversTransactions":true,"#, None),
+        ] {
+            map.set("notes", Some(routes(more)), Duration::ZERO, Duration::ZERO);
+            assert_eq!(map.transaction_lag(), lag, "{more}");
+        }
     }
 }

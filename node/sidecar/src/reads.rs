@@ -21,10 +21,6 @@ use crate::{Answer, Call, ENTRY_BYTES, Environment, Served, Sidecar, Source, Sta
 /// So many entries are renewed at a time, if their watches have ended or no node answers. Else a new leader would get all reads at once.
 const RENEWALS: usize = 16;
 
-/// A transaction is acknowledged before its partitions have finished it, and until they have, only leaders know its end. That takes
-/// milliseconds, or seconds if nodes fail.
-const UNFINISHED: Duration = Duration::from_secs(60);
-
 /// A read that is under way.
 #[derive(Clone)]
 pub(crate) struct Flight {
@@ -124,7 +120,8 @@ impl State {
     pub(crate) fn want_uncached(&self, footprint: &Footprint, now: Duration) -> Want {
         let recent = self.changes.recent_until(&footprint.read_topics(), self.map.staleness(), now);
         let transactions: Vec<_> = footprint.transaction_topics().collect();
-        let recent = recent.or_else(|| self.changes.recent_until(&transactions, UNFINISHED, now));
+        let recent = recent
+            .or_else(|| self.changes.recent_until(&transactions, self.map.transaction_lag()?, now));
         if recent.is_some() { Want::Latest } else { Want::Any }
     }
 

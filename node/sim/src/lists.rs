@@ -157,7 +157,7 @@ pub struct Lists {
     /// Consistent reads, and the items for which conditions did not hold.
     pub reads: Vec<Call<Found>>,
     /// What eventually consistent reads found.
-    pub glances: Found,
+    pub glances: Vec<Call<Found>>,
     /// The lives of tables that changes were about.
     pub tables: BTreeSet<TableId>,
     /// Reads of all accounts of a table, whose sums were right.

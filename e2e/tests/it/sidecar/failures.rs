@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
+use serde_json::json;
+use stator_e2e::cluster::Cluster;
 use stator_e2e::run::{evidence, kills};
 use stator_e2e::wait::{eventually, until_ok};
 use tokio::task::JoinSet;
@@ -16,6 +18,15 @@ struct Load {
     ends: AtomicBool,
     writes: AtomicU64,
     unknown: AtomicU64,
+}
+
+/// How many requests of an operation a node has got.
+async fn requests(cluster: &Cluster, at: usize, operation: &str) -> f64 {
+    let page = cluster.metrics(at).await;
+    let lines = page
+        .lines()
+        .filter(|it| it.starts_with("stator_server_requests_total") && it.contains(operation));
+    lines.filter_map(|it| it.rsplit(' ').next()?.parse::<f64>().ok()).sum()
 }
 
 /// Adds to one counter and reads it, again and again. Any error but that of a write with an unknown end fails the test.
@@ -91,13 +102,7 @@ async fn a_leader_that_is_killed_costs_only_the_writes_that_it_had_and_none_is_d
 async fn requests_go_straight_to_the_leader_wherever_it_moves() {
     let cluster = cluster(3, "").await;
     let sidecar = Sidecar::start(&cluster, "").await;
-    let updates = async |at| -> f64 {
-        let page = cluster.metrics(at).await;
-        let lines = page.lines().filter(|it| {
-            it.starts_with("stator_server_requests_total") && it.contains("UpdateItem")
-        });
-        lines.filter_map(|it| it.rsplit(' ').next()?.parse::<f64>().ok()).sum()
-    };
+    let updates = async |at| requests(&cluster, at, "UpdateItem").await;
     for at in [1, 2, 0] {
         until_ok(LIMIT, async || {
             lead(&cluster, at).await;
@@ -153,4 +158,21 @@ async fn the_endpoint_stands_in_for_nodes_that_are_out_of_reach() {
     writer.ok("UpdateItem", &add(1)).await;
     reader.until(&get(1), |it| it.count() == Some(1)).await;
     assert_eq!(reader.metric("sent_total", &["\"node\"", "\"answered\""]).await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn reads_return_to_the_zone_while_other_items_get_transactions() {
+    let cluster = cluster(3, "").await;
+    let sidecar = Sidecar::start(&cluster, "--zone zone-1 --max-age 0s").await;
+    until_ok(LIMIT, async || {
+        lead(&cluster, 0).await;
+        sidecar.ok("TransactWriteItems", &json!({"TransactItems": [{"Update": add(1)}]})).await;
+        let before = requests(&cluster, 1, "GetItem").await;
+        for _ in 0..20 {
+            sidecar.ok("GetItem", &get(2).1).await;
+        }
+        let got = requests(&cluster, 1, "GetItem").await - before;
+        if got >= 20.0 { Ok(()) } else { Err(format!("the follower got {got} of 20")) }
+    })
+    .await;
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use stator_catalog::{NodeState, PartitionDescription};
+use stator_catalog::{FeatureLevel, NodeState, PartitionDescription};
 use stator_model::{KeyAttributes, KeyHash, TableDescription, TableId};
 use stator_protocol::sidecar::{IndexRoutes, NodeRoute, PartitionRoute, Routes};
 use stator_route::Leaders as _;
@@ -53,6 +53,9 @@ pub fn routes(
         Some(Routes {
             cluster: cluster_id(here),
             staleness_millis: here.settings().staleness.as_millis().try_into().unwrap_or(u64::MAX),
+            staleness_covers_transactions: catalog
+                .meta()
+                .is_some_and(|it| it.level >= FeatureLevel::WHOLE_TRANSACTIONS),
             nodes: nodes.collect(),
             hash_secret: *table.hash_secret.as_bytes(),
             keys: (&KeyAttributes::from(&table.key_schema)).into(),

@@ -21,9 +21,6 @@ use super::rows::Rows;
 use crate::here::may_read;
 use crate::{Environment, Noted, within};
 
-/// How long an eventually consistent read waits for rows, before it takes the items as they are.
-const EVENTUAL_PATIENCE: Duration = Duration::from_secs(1);
-
 /// A write that has met intents.
 pub(crate) struct Waiting {
     /// From then on an intent that is undecided is a conflict.
@@ -89,8 +86,10 @@ async fn end_if_decided(
 ///
 /// What is undecided when its row is asked happens after the read. A follower leaves all that to the leader.
 ///
+/// IMPORTANT: that holds for eventually consistent reads too. Only the row knows for how long the item in the store is out of date.
+///
 /// # Errors
-/// ServiceUnavailable, if the read is consistent and a row cannot be asked.
+/// ServiceUnavailable, if a row cannot be asked.
 pub(crate) fn make_way<'a>(
     here: &'a impl Environment,
     handle: &'a Arc<ReplicaHandle>,
@@ -101,7 +100,8 @@ pub(crate) fn make_way<'a>(
         let Some(intents) = handle.intents() else { return Ok(false) };
         let met = intents.writes_at(&part.place);
         let is_second_look = matches!(part.place, Place::Versioned(_, Wanted::Item(_)));
-        let passes = is_second_look && planted!(SecondLookPassesIntents);
+        let passes = is_second_look && planted!(SecondLookPassesIntents)
+            || !part.consistent && planted!(EventualReadsPassIntents);
         if met.is_empty() || passes || planted!(ReadsPassIntents) {
             return Ok(true);
         }
@@ -110,10 +110,6 @@ pub(crate) fn make_way<'a>(
         };
         let (finishing, remaining) =
             (finish_committed(here, &table, &met), deadline.saturating_sub(here.now()));
-        if !part.consistent {
-            within(here, EVENTUAL_PATIENCE.min(remaining), finishing).await;
-            return Ok(true);
-        }
         within(here, remaining, finishing).await.flatten().ok_or_else(ApiError::unavailable)?;
         // IMPORTANT: a row is also absent after its attempt was finished, and that may have been under another leader.
         Ok(planted!(RowGoneUnderReader) || may_read(here, handle, true, deadline).await)

@@ -19,6 +19,9 @@ pub struct Routes {
     pub cluster: String,
     /// How old what an eventually consistent read finds may be.
     pub staleness_millis: u64,
+    /// Whether all nodes keep that bound for transactions too. Older nodes do not say.
+    #[serde(default)]
+    pub staleness_covers_transactions: bool,
     /// The nodes that have an address for clients.
     pub nodes: Vec<NodeRoute>,
     /// What partition keys are hashed with.

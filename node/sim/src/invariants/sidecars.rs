@@ -3,7 +3,6 @@
 //! - An answer has every write of its own pod that was acknowledged before it was asked for.
 //! - It has every write that was acknowledged longer before than its source allows: not at all for a consistent read, [`OLDEST`] for a node's
 //!   answer, a second more for one that is shared or expires, and the greatest age for any other.
-//!   A transaction is acknowledged before it is applied, so only its own pod and consistent reads must see it.
 //! - Once all messages have arrived, an answer that a leader watches has every write.
 //! - A counter is never above the writes that were acknowledged, or of which that is not known.
 //!
@@ -75,8 +74,8 @@ pub enum Kind {
 #[derive(Debug, Default)]
 pub struct Model {
     max_age: u64,
-    /// When each was known to have reached what, which both rise, and whether by a transaction.
-    reached: BTreeMap<Item, Vec<(u64, u64, bool)>>,
+    /// When each was known to have reached what, which both rise.
+    reached: BTreeMap<Item, Vec<(u64, u64)>>,
     /// Writes that were begun, and are not known to have failed.
     possible: BTreeMap<Item, u64>,
     /// The least that the writes of each pod have made of each.
@@ -119,16 +118,11 @@ impl Model {
     }
 
     /// It was acknowledged, and the counter is at least so high.
-    pub fn acknowledged(
-        &mut self,
-        (pod, item): (usize, Item),
-        least: u64,
-        (time, is_transaction): (u64, bool),
-    ) {
+    pub fn acknowledged(&mut self, (pod, item): (usize, Item), least: u64, time: u64) {
         let own = self.own.entry((pod, item)).or_default();
         *own = least.max(*own);
         if least > self.least(item) {
-            self.reached.entry(item).or_default().push((time, least, is_transaction));
+            self.reached.entry(item).or_default().push((time, least));
         }
     }
 
@@ -178,10 +172,8 @@ impl Model {
                 format!("{}, after {possible} writes at most", seen())
             })?;
             let mut all = self.reached.get(item).into_iter().flatten();
-            let passed = all.find(|(_, least, is_transaction)| {
-                *least > value && (bound == 0 || !is_transaction)
-            });
-            passed.map_or(Ok(()), |(since, least, _)| {
+            let passed = all.find(|(_, least)| *least > value);
+            passed.map_or(Ok(()), |(since, least)| {
                 ensure(at <= since + bound, NAME, || {
                     format!("{}, which was {least} since {since} ms", seen())
                 })
@@ -190,7 +182,7 @@ impl Model {
     }
 
     fn least(&self, item: Item) -> u64 {
-        self.reached.get(&item).and_then(|all| all.last()).map_or(0, |(_, least, _)| *least)
+        self.reached.get(&item).and_then(|all| all.last()).map_or(0, |(_, least)| *least)
     }
 
     const fn count(&mut self, source: Source, is_watched: bool) {

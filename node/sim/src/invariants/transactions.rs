@@ -4,6 +4,7 @@
 //!
 //! What was acknowledged is done, and what was refused is not. While a token is kept it commits once, and not after a try was cancelled.
 //! Where clocks jump, a token may end at any time. In the end there are no intents and no rows.
+//! An eventually consistent read lacks no transaction that was acknowledged before the bound of [`staleness`](super::staleness).
 //!
 //! Entries of the log say what was committed, and in which order. That all of it fits what clients saw says [`serial`](super::serial).
 //!
@@ -74,6 +75,7 @@ impl Figures {
 type Commits = BTreeMap<u64, Vec<(Commit, Moment)>>;
 
 /// Checks all changes and reads of lists. `living` are the tables that are there in the end; tokens last `kept` milliseconds for certain.
+/// `oldest` is as in [`staleness::hold`](super::staleness::hold).
 ///
 /// # Errors
 /// The first violation.
@@ -82,13 +84,14 @@ pub fn hold(
     log: &Log,
     living: &BTreeSet<TableId>,
     kept: u64,
+    oldest: Option<u64>,
 ) -> Result<Figures, Violation> {
     let (lists, commits) = (&history.lists, log.commits_of_changes()?);
     let mut order = Order { lists, log, calls: Vec::new(), versions: Versions::new() };
     order.explain(&commits, (living, &history.lasting))?;
-    for (key, last) in lists.glances.iter().filter(|(_, last)| last.is_some()) {
-        let is_there = order.versions.get(key).into_iter().flatten().any(|(_, it)| it == last);
-        ensure(is_there, NAME, || format!("{last:?} was read of {key:?}, and never committed"))?;
+    for Call { called, operation: found, .. } in &lists.glances {
+        let since = oldest.map_or(*called, |millis| history.times.before(*called, millis));
+        found.iter().try_for_each(|(key, last)| order.was_current(*key, *last, since))?;
     }
     order.calls.extend(lists.reads.iter().map(|Call { called, returned, operation }| Call {
         called: *called,
@@ -166,6 +169,21 @@ impl<'a> Order<'a> {
             self.explain_list((key, !lasting.contains(&key.table)), &mut attempts)?;
         }
         attempts.values().try_for_each(|attempt| self.explain_rest(attempt, living))
+    }
+
+    /// Checks that a list has ended so in a version that no write had replaced which was acknowledged before this moment.
+    fn was_current(&self, key: Key, last: Last, since: Moment) -> Verdict {
+        let versions = self.versions.get(&key).map_or(&[][..], Vec::as_slice);
+        let due = versions.iter().rposition(|(writer, _)| {
+            self.calls.get(*writer).and_then(|call| call.returned).is_some_and(|at| at < since)
+        });
+        let is_first = due.is_none() && last.is_none();
+        let is_later = versions.iter().skip(due.unwrap_or(0)).any(|(_, it)| *it == last);
+        ensure(is_first || is_later, NAME, || {
+            format!(
+                "{last:?} was read of {key:?}: it was never committed, or replaced before {since}"
+            )
+        })
     }
 
     fn call(&mut self, number: Option<u64>, called: Moment, returned: Option<Moment>) -> usize {

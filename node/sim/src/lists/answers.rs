@@ -93,7 +93,7 @@ impl Lists {
         let read = |operation| Call { called, returned: Some(returned), operation };
         match way {
             Way::Together | Way::Get { consistent: true } => self.reads.push(read(found)),
-            Way::Get { consistent: false } => self.glances.extend(found),
+            Way::Get { consistent: false } => self.glances.push(read(found)),
             Way::Query { .. } => self.reads.extend(found.into_iter().map(|it| read(vec![it]))),
         }
     }

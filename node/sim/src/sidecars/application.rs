@@ -119,11 +119,7 @@ impl Application {
                 format!("{item:?} has lost a write: {body}")
             })?;
             if answer.status == 200 {
-                model.acknowledged(
-                    (self.pod, item),
-                    returned.unwrap_or(least),
-                    (time, returned.is_none()),
-                );
+                model.acknowledged((self.pod, item), returned.unwrap_or(least), time);
             } else if is_refused {
                 model.refused(item);
             }

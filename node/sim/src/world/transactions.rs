@@ -8,6 +8,7 @@ use stator_replica::Event;
 
 use super::World;
 use crate::flight::{OwnTask, Purpose};
+use crate::invariants::staleness::OLDEST;
 use crate::invariants::transactions::{self, Effects};
 use crate::node::{Node, id_of};
 use crate::plan::Step;
@@ -120,7 +121,9 @@ impl World<'_> {
         let living = catalogs.flat_map(|catalog| catalog.tables()).map(|table| table.id).collect();
         let kept = u64::try_from(plan.settings.kept.as_millis()).unwrap_or(u64::MAX);
         let kept = if self.plan.clock_jumps { 0 } else { kept };
-        self.summary.transactions.add(transactions::hold(&self.history, &self.log, &living, kept)?);
+        let oldest = self.has_peers().then_some(OLDEST);
+        let figures = transactions::hold(&self.history, &self.log, &living, kept, oldest)?;
+        self.summary.transactions.add(figures);
         Ok(())
     }
 }
