@@ -89,7 +89,11 @@ fn first_partition(here: &impl Environment, work: &ItemWork) -> Option<Partition
             ItemWork::Write(command) => of(command),
             ItemWork::Batch(batch) => of(&batch.commands().next()?),
             ItemWork::Read(command) => Some(command.next()?.partition(&picture.catalog)?.id),
-            ItemWork::TransactWrite(_) | ItemWork::TransactGet(_) | ItemWork::Statements(_) => None,
+            ItemWork::TransactWrite(transaction) => {
+                let (table, location) = transaction.items().next()?;
+                Some(picture.catalog.locate(table.id, location)?.id)
+            }
+            ItemWork::TransactGet(_) | ItemWork::Statements(_) => None,
         }
     })
 }

@@ -27,7 +27,7 @@ pub trait Environment: Send + Sync + 'static {
     /// Does work beside all other.
     fn spawn(&self, work: impl Future<Output = ()> + Send + 'static);
 
-    /// Whether a new connection leads to this node, and it serves.
+    /// Whether a new connection leads to this node, and it serves; for the endpoint, whether anything answers.
     fn probe(&self, to: &Destination) -> impl Future<Output = bool> + Send;
 
     /// Signs a request and sends it, at most once. It may wait for ever.
@@ -46,7 +46,7 @@ pub trait Environment: Send + Sync + 'static {
         region: &str,
     ) -> impl Future<Output = Option<BoxStream<'static, Bytes>>> + Send;
 
-    /// Takes note of something, for metrics.
+    /// Takes note of something, for metrics and the log.
     fn note(&self, what: Noted);
 }
 
@@ -90,7 +90,7 @@ pub enum Failure {
 }
 
 /// What counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Noted {
     /// A read was sent a second time, since the first had no answer yet.
     Hedged,
@@ -98,6 +98,10 @@ pub enum Noted {
     WriteUnknown,
     /// Leaders have reported so many changes.
     Invalidated(usize),
+    /// A request to this destination was given up.
+    Unanswered(Destination),
+    /// This destination hangs, and gets no requests until it answers a probe.
+    Left(Destination),
 }
 
 impl Answer {

@@ -1,7 +1,13 @@
 //! The nodes that requests can be sent to, and which of them answer.
 //!
 //! A request goes only to a node that has answered a probe, so none waits for an address that is out of reach. The endpoint stands in
-//! for all others.
+//! for all others, and they for it.
+//!
+//! ```text
+//! Up ── a request is slow ──► Doubted ── no answer to a probe ──► Down ◄──► Probing
+//! ▲                              │                                            │
+//! └──────────────────────────────┴───────────── an answer ────────────────────┘
+//! ```
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -49,14 +55,17 @@ pub(crate) enum Preferred<'a> {
 /// See the module.
 pub(crate) struct Nodes {
     all: BTreeMap<u64, (Arc<Node>, Reach)>,
+    endpoint: Reach,
     zone: Option<String>,
-    /// With which of the nodes of the zone the next request begins.
+    /// With which of equally good nodes the next request begins.
     turn: usize,
 }
 
 #[derive(Clone, Copy)]
 enum Reach {
     Up,
+    /// It is being probed, and gets requests meanwhile: a slow request may have many causes.
+    Doubted,
     /// It is probed from then on, and left alone for `pause` if that fails.
     Down {
         until: Duration,
@@ -67,10 +76,14 @@ enum Reach {
     },
 }
 
+impl Reach {
+    const UNKNOWN: Self = Self::Down { until: Duration::ZERO, pause: FIRST_PAUSE };
+}
+
 impl Nodes {
     pub(crate) fn new(zone: Option<String>, random: u128) -> Self {
         let [turn, ..] = random.to_le_bytes();
-        Self { all: BTreeMap::new(), zone, turn: turn.into() }
+        Self { all: BTreeMap::new(), endpoint: Reach::Up, zone, turn: turn.into() }
     }
 
     /// These are all that there are.
@@ -81,8 +94,7 @@ impl Nodes {
             let (address, zone) = (route.address.clone(), route.zone.clone());
             let node = Node { id, identity: identity(&routes.cluster, id), address, zone };
             let known = before.remove(&route.id).filter(|(known, _)| **known == node);
-            let unknown = Reach::Down { until: Duration::ZERO, pause: FIRST_PAUSE };
-            self.all.insert(route.id, known.unwrap_or_else(|| (Arc::new(node), unknown)));
+            self.all.insert(route.id, known.unwrap_or_else(|| (Arc::new(node), Reach::UNKNOWN)));
         }
     }
 
@@ -95,20 +107,21 @@ impl Nodes {
     ) -> (Option<Destination>, Vec<Destination>) {
         let mut probes = Vec::new();
         let first = self.order(preferred).into_iter().map(Some);
-        let others: Vec<_> = self.all.keys().copied().map(Some).collect();
+        let mut others: Vec<_> = self.all.keys().copied().map(Some).collect();
+        others.rotate_left(self.turn.checked_rem(self.all.len()).unwrap_or_default());
         for id in first.chain([None]).chain(others) {
             let (to, reach) = match id.map(|id| self.all.get_mut(&id)) {
-                None => (Destination::Endpoint, &mut Reach::Up),
+                None => (Destination::Endpoint, &mut self.endpoint),
                 Some(Some((node, reach))) => (Destination::Node(Arc::clone(node)), reach),
                 Some(None) => continue,
             };
             match *reach {
-                Reach::Up if !excluded(&to) => return (Some(to), probes),
+                Reach::Up | Reach::Doubted if !excluded(&to) => return (Some(to), probes),
                 Reach::Down { until, pause } if now >= until => {
                     *reach = Reach::Probing { pause };
                     probes.push(to);
                 }
-                Reach::Up | Reach::Down { .. } | Reach::Probing { .. } => {}
+                Reach::Up | Reach::Doubted | Reach::Down { .. } | Reach::Probing { .. } => {}
             }
         }
         (None, probes)
@@ -134,24 +147,78 @@ impl Nodes {
         }
     }
 
-    /// A request has failed there.
+    /// A request has failed there. That says nothing of the endpoint: behind it may be another node the next time.
     pub(crate) fn failed(&mut self, to: &Destination, now: Duration) {
-        if let Some(reach @ Reach::Up) = self.reach(to) {
+        if *to != Destination::Endpoint
+            && let Some(reach @ (Reach::Up | Reach::Doubted)) = self.reach(to)
+        {
             *reach = Reach::Down { until: now + FIRST_PAUSE, pause: FIRST_PAUSE };
         }
     }
 
-    pub(crate) fn probed(&mut self, to: &Destination, is_up: bool, now: Duration) {
-        if let Some(reach) = self.reach(to)
-            && let Reach::Probing { pause } = *reach
-        {
-            let down = Reach::Down { until: now + pause, pause: LAST_PAUSE.min(2 * pause) };
-            *reach = if is_up { Reach::Up } else { down };
+    /// A request takes long there. Returns whether it is to be probed now.
+    pub(crate) fn doubt(&mut self, to: &Destination) -> bool {
+        let Some(reach @ Reach::Up) = self.reach(to) else { return false };
+        *reach = Reach::Doubted;
+        true
+    }
+
+    /// A probe has ended. Returns whether the destination got requests until now, and gets no more.
+    pub(crate) fn probed(&mut self, to: &Destination, is_up: bool, now: Duration) -> bool {
+        let Some(reach) = self.reach(to) else { return false };
+        let (pause, is_left) = match *reach {
+            Reach::Doubted => (FIRST_PAUSE, !is_up),
+            Reach::Probing { pause } => (pause, false),
+            Reach::Up | Reach::Down { .. } => return false,
+        };
+        // The endpoint may be the only way to the cluster.
+        let longest = if *to == Destination::Endpoint { FIRST_PAUSE } else { LAST_PAUSE };
+        let down = Reach::Down { until: now + pause, pause: longest.min(2 * pause) };
+        *reach = if is_up { Reach::Up } else { down };
+        if is_left && *to == Destination::Endpoint {
+            // One of them is the node that hangs behind it.
+            let up = self.all.values_mut().filter(|(_, reach)| matches!(reach, Reach::Up));
+            up.for_each(|(_, reach)| *reach = Reach::UNKNOWN);
         }
+        is_left
     }
 
     fn reach(&mut self, to: &Destination) -> Option<&mut Reach> {
-        let Destination::Node(node) = to else { return None };
+        let Destination::Node(node) = to else { return Some(&mut self.endpoint) };
         self.all.get_mut(&node.id.get()).filter(|(known, _)| known == node).map(|(_, reach)| reach)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Destination::Endpoint;
+    use super::*;
+    use crate::map::tests::routes;
+
+    const NOW: Duration = Duration::ZERO;
+
+    #[test]
+    fn a_slow_endpoint_stays_and_a_silent_one_is_left_for_nodes_that_answer_until_it_is_back() {
+        let mut nodes = Nodes::new(None, 0);
+        nodes.set(&routes(""));
+        let (_, both) = nodes.choose(Preferred::Leader(&[1, 2]), |_| false, NOW);
+        assert!(both.iter().all(|node| !nodes.probed(node, true, NOW)));
+        let choose = |nodes: &mut Nodes, now| nodes.choose(Preferred::Any, |_| false, now);
+        for is_up in [true, false] {
+            assert!(nodes.doubt(&Endpoint));
+            assert!(!nodes.doubt(&Endpoint), "one probe is enough");
+            assert_eq!(choose(&mut nodes, NOW), (Some(Endpoint), vec![]));
+            assert_eq!(nodes.probed(&Endpoint, is_up, NOW), !is_up);
+        }
+        let (chosen, mut probes) = choose(&mut nodes, NOW);
+        assert_eq!((chosen, probes.len()), (None, 2));
+        let other = probes.pop().unwrap();
+        nodes.probed(&other, true, NOW);
+        for (seconds, is_up) in [(1, false), (2, false), (3, true)] {
+            let now = Duration::from_secs(seconds);
+            assert_eq!(choose(&mut nodes, now), (Some(other.clone()), vec![Endpoint]));
+            assert!(!nodes.probed(&Endpoint, is_up, now));
+        }
+        assert_eq!(choose(&mut nodes, Duration::from_secs(3)).0, Some(Endpoint));
     }
 }

@@ -7,6 +7,8 @@
 //! | an error of the node | another node, twice | that error |
 //! | no answer for a while | another node too | wait |
 //!
+//! A destination at which a request takes long is probed, and left if it hangs.
+//!
 //! IMPORTANT: a write that may have been done is never sent again, not even a PutItem: it could overwrite that of another client.
 
 use std::pin::pin;
@@ -35,6 +37,8 @@ const HEDGE_AFTER: Duration = Duration::from_millis(200);
 /// After so long any read of one partition does, and any other read: the first node may hang.
 const DIRECT_PATIENCE: Duration = Duration::from_secs(2);
 const PATIENCE: Duration = Duration::from_secs(5);
+/// After so long without an answer its destination is probed. The result is there within the [`PATIENCE`] of the request.
+const DOUBT_AFTER: Duration = Duration::from_secs(1);
 /// So many errors of nodes end a read.
 const ERRORS: usize = 3;
 /// The least time between two fetches of one map, and that after a refusal.
@@ -68,6 +72,7 @@ struct Sending<'a, E> {
     sidecar: &'a Arc<Sidecar<E>>,
     call: &'a Call,
     footprint: &'a Footprint,
+    began: Duration,
     /// Where it waits for an answer.
     pending: Mutex<Vec<Destination>>,
 }
@@ -158,14 +163,18 @@ impl<E: Environment> Sidecar<E> {
 
     async fn probe(self: Arc<Self>, to: Destination) {
         let is_up = within(&self.environment, PATIENCE, self.environment.probe(&to)).await;
-        self.lock().nodes.probed(&to, is_up == Some(true), self.environment.now());
+        let is_left = self.lock().nodes.probed(&to, is_up == Some(true), self.environment.now());
+        if is_left {
+            self.environment.note(Noted::Left(to));
+        }
     }
 }
 
 impl<'a, E: Environment> Sending<'a, E> {
     fn begin(sidecar: &'a Arc<Sidecar<E>>, call: &'a Call, footprint: &'a Footprint) -> Self {
-        sidecar.lock().silence.asked(sidecar.environment.now());
-        Self { sidecar, call, footprint, pending: Mutex::default() }
+        let began = sidecar.environment.now();
+        sidecar.lock().silence.asked(began);
+        Self { sidecar, call, footprint, began, pending: Mutex::default() }
     }
 
     /// Tries one destination after the other, and all of them again after a pause.
@@ -173,9 +182,8 @@ impl<'a, E: Environment> Sending<'a, E> {
         let environment = &self.sidecar.environment;
         let is_read = matches!(self.footprint.effect, Effect::EventualRead | Effect::OtherRead);
         let (mut tried, mut pause, mut errors) = (Vec::new(), FIRST_PAUSE, 0);
-        let began = environment.now();
         loop {
-            if !is_read && environment.now() > began + LAST_ATTEMPT {
+            if !is_read && environment.now() > self.began + LAST_ATTEMPT {
                 return Reached::nowhere(unreachable());
             }
             let Some(to) = self.choose(want, &tried) else {
@@ -235,12 +243,13 @@ impl<'a, E: Environment> Sending<'a, E> {
             }
             Some(replicas) => Preferred::Leader(replicas),
         };
-        // Behind the endpoint may be another node the next time.
-        let is_excluded = |to: &Destination| {
-            tried.contains(to) || (*to != Destination::Endpoint && pending.contains(to))
-        };
-        let (chosen, probes) =
-            state.nodes.choose(preferred, is_excluded, sidecar.environment.now());
+        // Behind the endpoint may be another node the next time. But first its probe has to show that it does not hang as a whole.
+        let now = sidecar.environment.now();
+        let takes_two =
+            |to: &Destination| *to == Destination::Endpoint && now >= self.began + PATIENCE;
+        let is_excluded =
+            |to: &Destination| tried.contains(to) || (pending.contains(to) && !takes_two(to));
+        let (chosen, probes) = state.nodes.choose(preferred, is_excluded, now);
         drop((guard, pending));
         probes.into_iter().for_each(|to| sidecar.environment.spawn(Arc::clone(sidecar).probe(to)));
         chosen
@@ -250,7 +259,16 @@ impl<'a, E: Environment> Sending<'a, E> {
     async fn send(&self, to: &Destination, mode: Mode) -> Result<Answer, Failure> {
         let Self { sidecar, call, footprint, .. } = self;
         self.pending().push(to.clone());
-        let result = sidecar.environment.send(to, call, mode).await;
+        let mut sent = pin!(sidecar.environment.send(to, call, mode));
+        let result = match within(&sidecar.environment, DOUBT_AFTER, sent.as_mut()).await {
+            Some(result) => result,
+            None => {
+                if sidecar.lock().nodes.doubt(to) {
+                    sidecar.environment.spawn(Arc::clone(sidecar).probe(to.clone()));
+                }
+                sent.await
+            }
+        };
         self.pending().retain(|pending| pending != to);
         let (mut state, now) = (sidecar.lock(), sidecar.environment.now());
         let answer = result.inspect_err(|_| state.nodes.failed(to, now))?;
@@ -274,8 +292,11 @@ impl<'a, E: Environment> Sending<'a, E> {
 
     /// Avoids the nodes that have not answered. Returns whether there are any.
     fn give_up(&self) -> bool {
-        let (mut state, pending) = (self.sidecar.lock(), self.pending());
-        pending.iter().for_each(|to| state.nodes.failed(to, self.sidecar.environment.now()));
+        let (environment, pending) = (&self.sidecar.environment, self.pending().clone());
+        for to in &pending {
+            self.sidecar.lock().nodes.failed(to, environment.now());
+            environment.note(Noted::Unanswered(to.clone()));
+        }
         !pending.is_empty()
     }
 

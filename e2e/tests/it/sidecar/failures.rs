@@ -9,7 +9,7 @@ use stator_e2e::run::{evidence, kills};
 use stator_e2e::wait::{eventually, until_ok};
 use tokio::task::JoinSet;
 
-use super::{LIMIT, Sidecar, add, cluster, get, lead};
+use super::{LIMIT, Sidecar, add, cluster, get, key, lead};
 
 const COUNTERS: u64 = 6;
 
@@ -163,7 +163,7 @@ async fn the_endpoint_stands_in_for_nodes_that_are_out_of_reach() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reads_return_to_the_zone_while_other_items_get_transactions() {
     let cluster = cluster(3, "").await;
-    let sidecar = Sidecar::start(&cluster, "--zone zone-1 --max-age 0s").await;
+    let sidecar = Sidecar::start(&cluster, "--zone zone-1 --cache-mib 0").await;
     until_ok(LIMIT, async || {
         lead(&cluster, 0).await;
         sidecar.ok("TransactWriteItems", &json!({"TransactItems": [{"Update": add(1)}]})).await;
@@ -173,6 +173,41 @@ async fn reads_return_to_the_zone_while_other_items_get_transactions() {
         }
         let got = requests(&cluster, 1, "GetItem").await - before;
         if got >= 20.0 { Ok(()) } else { Err(format!("the follower got {got} of 20")) }
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn other_nodes_stand_in_for_an_endpoint_that_hangs_and_the_log_says_so() {
+    let mut cluster = cluster(3, "").await;
+    let sidecar = Sidecar::start(&cluster, "").await;
+    // So the sidecar also knows the node of the endpoint by its own address.
+    lead(&cluster, 0).await;
+    eventually("a request that goes straight to a node", LIMIT, async || {
+        sidecar.ok("UpdateItem", &add(1)).await;
+        (sidecar.metric("sent_total", &["\"node\"", "\"answered\""]).await > 0).then_some(())
+    })
+    .await;
+    lead(&cluster, 1).await;
+    cluster.pause(0).await;
+    sidecar.ok("Scan", &json!({"TableName": "orders"})).await;
+    let batch = json!({"RequestItems": {"orders": [{"PutRequest": {"Item": key(2)}}]}});
+    for _ in 0..6 {
+        sidecar.ok("BatchWriteItem", &batch).await;
+    }
+    let (log, address) = (sidecar.site.log(), cluster.address(0).to_string());
+    assert!(
+        log.lines().any(|it| it.contains("gets no requests") && it.contains(&address)),
+        "{log}"
+    );
+
+    cluster.resume(0).await;
+    let at_endpoint =
+        async || sidecar.metric("sent_total", &["\"endpoint\"", "\"answered\""]).await;
+    let before = at_endpoint().await;
+    eventually("the endpoint to get requests again", LIMIT, async || {
+        sidecar.call("BatchWriteItem", &batch).await;
+        (at_endpoint().await > before).then_some(())
     })
     .await;
 }

@@ -98,11 +98,12 @@ impl SidecarMetrics {
         self.sent.with_label_values(&[to, result]).inc();
     }
 
-    pub(crate) fn note(&self, what: Noted) {
-        match what {
+    pub(crate) fn note(&self, what: &Noted) {
+        match *what {
             Noted::Hedged => self.hedged.inc(),
             Noted::WriteUnknown => self.unknown_writes.inc(),
             Noted::Invalidated(count) => self.invalidations.inc_by(count as u64),
+            Noted::Unanswered(_) | Noted::Left(_) => {}
         }
     }
 

@@ -37,6 +37,7 @@ const CONNECT_TIME: Duration = Duration::from_secs(2);
 const IDLE_TIME: Duration = Duration::from_secs(60);
 /// hyper's buffer for one connection.
 const BUFFER_BYTES: usize = 64 << 10;
+const LATE: &str = "it does not answer in time";
 
 pub(super) type Connection = SendRequest<Full<Bytes>>;
 type Cause = Box<dyn std::error::Error + Send + Sync>;
@@ -86,7 +87,7 @@ impl Connections {
             let is_new = idle.is_none();
             let mut connection = match idle {
                 Some(connection) => connection,
-                None => self.connect(to).await.ok_or(Failure::NotSent)?,
+                None => self.in_time(to, self.dial(to)).await.ok_or(Failure::NotSent)?,
             };
             let unsent = match connection.ready().await {
                 Err(_closed) => request,
@@ -134,11 +135,41 @@ impl Connections {
         }
     }
 
-    /// A new connection. Why there is none is logged.
-    pub(super) async fn connect(&self, to: &Destination) -> Option<Connection> {
-        let late = |_| Err("it does not answer in time".into());
-        let connected = timeout(CONNECT_TIME, self.dial(to)).await.unwrap_or_else(late);
+    /// Logs that a request was given up.
+    pub(super) fn unanswered(&self, to: &Destination) {
+        self.warn(to, &*Cause::from(LATE), "a request to the cluster is given up");
+    }
+
+    /// Whether a new connection gets an answer. The old ones are closed: behind the endpoint they may lead to a node that hangs.
+    pub(super) async fn probe(&self, to: &Destination) -> bool {
+        self.close_all(to);
+        let probe = async {
+            let mut connection = self.dial(to).await?;
+            match to {
+                // The kernel accepts connections for a process that hangs.
+                Destination::Endpoint => drop(self.greet(&mut connection).await?),
+                Destination::Node(_) => self.give_back(to, connection),
+            }
+            Ok(())
+        };
+        self.in_time(to, probe).await.is_some()
+    }
+
+    /// What comes of connecting. Why nothing does is logged.
+    async fn in_time<T>(
+        &self,
+        to: &Destination,
+        connecting: impl Future<Output = Result<T, Cause>>,
+    ) -> Option<T> {
+        let connected =
+            timeout(CONNECT_TIME, connecting).await.unwrap_or_else(|_| Err(LATE.into()));
         connected.inspect_err(|error| self.warn(to, &**error, "cannot connect to the cluster")).ok()
+    }
+
+    async fn greet(&self, connection: &mut Connection) -> Result<Response<Incoming>, Cause> {
+        let greeting = Request::get("/").header(HOST, self.endpoint.address());
+        let greeting = greeting.header(MODE, Mode::Any.to_string()).body(Full::default())?;
+        Ok(connection.send_request(greeting).await?)
     }
 
     async fn dial(&self, to: &Destination) -> Result<Connection, Cause> {
@@ -152,9 +183,7 @@ impl Connections {
             }
         };
         let Destination::Node(node) = to else { return Ok(connection) };
-        let greeting = Request::get("/").header(HOST, self.endpoint.address());
-        let greeting = greeting.header(MODE, Mode::Any.to_string()).body(Full::default())?;
-        let (head, body) = connection.send_request(greeting).await?.into_parts();
+        let (head, body) = self.greet(&mut connection).await?.into_parts();
         if head.headers.get(NODE).is_none_or(|identity| *identity != node.identity) {
             return Err("something else answers at the address of this node".into());
         }
@@ -171,7 +200,7 @@ impl Connections {
         (clock::running() < since + IDLE_TIME).then_some(connection)
     }
 
-    fn address(&self, to: &Destination) -> String {
+    pub(super) fn address(&self, to: &Destination) -> String {
         match to {
             Destination::Endpoint => self.endpoint.address(),
             Destination::Node(node) => node.address.clone(),

@@ -160,9 +160,7 @@ impl Environment for Upstream {
     }
 
     async fn probe(&self, to: &Destination) -> bool {
-        self.connections.close_all(to);
-        let connection = self.connections.connect(to).await;
-        connection.map(|connection| self.connections.give_back(to, connection)).is_some()
+        self.connections.probe(to).await
     }
 
     async fn send(&self, to: &Destination, call: &Call, mode: Mode) -> Result<Answer, Failure> {
@@ -198,6 +196,17 @@ impl Environment for Upstream {
     }
 
     fn note(&self, what: Noted) {
-        self.metrics.note(what);
+        self.metrics.note(&what);
+        match what {
+            Noted::Unanswered(to) => self.connections.unanswered(&to),
+            Noted::Left(to) => {
+                let address = self.connections.address(&to);
+                tracing::warn!(
+                    address,
+                    "an address does not answer, and gets no requests until it does"
+                );
+            }
+            Noted::Hedged | Noted::WriteUnknown | Noted::Invalidated(_) => {}
+        }
     }
 }

@@ -278,6 +278,7 @@ impl Environment for Link {
             Noted::Hedged => figures.hedged += 1,
             Noted::WriteUnknown => figures.unknown += 1,
             Noted::Invalidated(count) => figures.invalidations += count as u64,
+            Noted::Unanswered(_) | Noted::Left(_) => {}
         }
     }
 }
