@@ -72,7 +72,7 @@ def read():
 
 def main():
     for model in [Account, Receipt]:
-        model.create_table(billing_mode="PAY_PER_REQUEST", wait=True)
+        model.create_table(read_capacity_units=1, write_capacity_units=1, wait=True)
     with TransactWrite(connection=CONNECTION) as transaction:
         transaction.save(Account("ann", balance=100))
         transaction.save(Account("bob", balance=0))

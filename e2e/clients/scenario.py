@@ -5,6 +5,7 @@ a wrong checksum is a failure. The endpoint comes in AWS_ENDPOINT_URL, as in any
 """
 
 import json
+import os
 import sys
 import time
 from decimal import Decimal
@@ -18,6 +19,7 @@ from botocore.exceptions import ClientError
 import shapes
 
 CONFIG = Config(retries={"total_max_attempts": 1}, connect_timeout=5, read_timeout=30)
+ONE_UNIT = {"ReadCapacityUnits": 1, "WriteCapacityUnits": 1}
 CHECKS = 0
 
 
@@ -38,6 +40,14 @@ def refused(what, code, message, call, **parameters):
         check(what, (details["Code"], details["Message"]), (code, message))
     else:
         sys.exit(f"{what}: expected {code}, answered {answer!r}")
+
+
+def eventually(what, ask, expected):
+    """Checks something that takes a while, and has no waiter."""
+    until = time.monotonic() + 30
+    while ask() != expected and time.monotonic() < until:
+        time.sleep(0.1)
+    check(what, ask(), expected)
 
 
 def tables(client):
@@ -352,7 +362,7 @@ def global_index(client, resource):
     """Queries a table by other keys, and asks an index for what it does not do."""
     client.create_table(
         TableName="Tickets",
-        BillingMode="PAY_PER_REQUEST",
+        ProvisionedThroughput=ONE_UNIT,
         AttributeDefinitions=[
             {"AttributeName": "Id", "AttributeType": "S"},
             {"AttributeName": "Owner", "AttributeType": "S"},
@@ -367,6 +377,7 @@ def global_index(client, resource):
                     {"AttributeName": "Day", "KeyType": "RANGE"},
                 ],
                 "Projection": {"ProjectionType": "INCLUDE", "NonKeyAttributes": ["Title"]},
+                "ProvisionedThroughput": ONE_UNIT,
             }
         ],
     )
@@ -385,10 +396,7 @@ def global_index(client, resource):
 
     ann = Key("Owner").eq("ann")
     # An index hears of writes a moment later.
-    until = time.monotonic() + 30
-    while days(KeyConditionExpression=ann) != [0, 1, 2, 3, 4] and time.monotonic() < until:
-        time.sleep(0.05)
-    check("by owner", days(KeyConditionExpression=ann), [0, 1, 2, 3, 4])
+    eventually("by owner", lambda: days(KeyConditionExpression=ann), [0, 1, 2, 3, 4])
     late = ann & Key("Day").gte(3)
     check("backwards", days(KeyConditionExpression=late, ScanIndexForward=False), [4, 3])
     scanned = table.scan(IndexName="by-owner", ReturnConsumedCapacity="INDEXES")
@@ -500,6 +508,7 @@ def settings(client):
     )
     back = client.update_table(TableName=arn, BillingMode="PAY_PER_REQUEST")["TableDescription"]
     check("mode", back["BillingModeSummary"]["BillingMode"], "PAY_PER_REQUEST")
+    client.get_waiter("table_exists").wait(TableName="Music", WaiterConfig={"Delay": 1})
 
     tags = [{"Key": "cost center", "Value": ""}, {"Key": "team", "Value": "music"}]
     client.tag_resource(ResourceArn=arn, Tags=tags)
@@ -627,8 +636,12 @@ def backups(client):
     )["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"]
     check("days of recovery", enabled["RecoveryPeriodInDays"], 7)
     arn = client.create_backup(TableName="Music", BackupName="first")["BackupDetails"]["BackupArn"]
-    described = client.describe_backup(BackupArn=arn)["BackupDescription"]
-    check("status of the backup", described["BackupDetails"]["BackupStatus"], "AVAILABLE")
+
+    def status():
+        described = client.describe_backup(BackupArn=arn)["BackupDescription"]
+        return described["BackupDetails"]["BackupStatus"]
+
+    eventually("status of the backup", status, "AVAILABLE")
     pages = client.get_paginator("list_backups").paginate(TableName="Music")
     check("backups", list(pages.search("BackupSummaries[].BackupArn")), [arn])
     client.restore_table_from_backup(BackupArn=arn, TargetTableName="FromBackup")
@@ -720,10 +733,13 @@ def resource_policy(client):
     revision = client.put_resource_policy(ResourceArn=arn, Policy=json.dumps(policy))["RevisionId"]
     found = client.get_resource_policy(ResourceArn=arn)
     check("policy", (json.loads(found["Policy"]), found["RevisionId"]), (policy, revision))
+    # `dev` has one user for all keys that it does not know.
+    key = os.environ["AWS_ACCESS_KEY_ID"]
+    user = "arn:aws:iam::000000000000:user/" + ("dev" if key == "key" else key)
     refused(
         "what it denies",
         "AccessDeniedException",
-        "User: arn:aws:iam::000000000000:user/dev is not authorized to perform: dynamodb:Scan on "
+        f"User: {user} is not authorized to perform: dynamodb:Scan on "
         f"resource: {arn} with an explicit deny in a resource-based policy",
         client.scan,
         TableName="Music",
@@ -737,7 +753,7 @@ def deletion(client):
     deleted = client.delete_table(TableName="Music")["TableDescription"]
     check("status at once", deleted["TableStatus"], "DELETING")
     client.get_waiter("table_not_exists").wait(TableName="Music", WaiterConfig={"Delay": 1})
-    check("names", client.list_tables()["TableNames"], [])
+    eventually("names", lambda: client.list_tables()["TableNames"], [])
 
 
 def main():

@@ -30,6 +30,14 @@ refused() {
   fi
 }
 
+# eventually WHAT EXPECTED COMMAND...: the waiters of the CLI pause for 20 seconds, and backups have none.
+eventually() {
+  local what=$1 expected=$2 limit=$((SECONDS + 60)) said
+  shift 2
+  while said=$("$@") && [[ "$said" != "$expected" ]] && ((SECONDS < limit)); do :; done
+  check "$what" "$said" "$expected"
+}
+
 db() {
   aws dynamodb "$@" --output text
 }
@@ -136,8 +144,11 @@ check "time to live" DISABLED "$(db describe-time-to-live --table-name Shop.orde
 check "recovery" DISABLED "$(db describe-continuous-backups --table-name Shop.orders --query \
   ContinuousBackupsDescription.PointInTimeRecoveryDescription.PointInTimeRecoveryStatus)"
 backup=$(db create-backup --table-name Shop.orders --backup-name first --query BackupDetails.BackupArn)
+eventually "backup" AVAILABLE db describe-backup --backup-arn "$backup" \
+  --query BackupDescription.BackupDetails.BackupStatus
 check "restore" "$backup" "$(db restore-table-from-backup --backup-arn "$backup" \
   --target-table-name Shop.restored --query TableDescription.RestoreSummary.SourceBackupArn)"
+eventually "restored" ACTIVE db describe-table --table-name Shop.restored --query Table.TableStatus
 db delete-table --table-name Shop.restored >/dev/null
 check "backup" DELETED "$(db delete-backup --backup-arn "$backup" \
   --query BackupDescription.BackupDetails.BackupStatus)"

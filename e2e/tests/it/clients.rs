@@ -1,5 +1,5 @@
 //! The clients that people use, unmodified but for one race that the scenario in Go avoids: the AWS SDKs for Python, JavaScript, Java and Go, and the
-//! AWS CLI, and libraries above them. Each runs a program of `e2e/clients` against a node, and the programs do much the same.
+//! AWS CLI, and libraries above them. Each runs a program of `e2e/clients` against `dev` and a cluster, and the programs do much the same.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -16,6 +16,8 @@ use tokio::process::Command;
 /// How long a scenario may take. The waiters of some clients poll every second at best, the AWS CLI
 /// takes a second or two to start, each time.
 const LIMIT: Duration = Duration::from_secs(300);
+/// The bucket of exports and imports.
+const BUCKET: &str = "lake";
 
 /// The folder with the clients' programs: `STATOR_CLIENTS`, or `.venv/bin` of the repository, where
 /// `make clients` puts them.
@@ -99,24 +101,49 @@ pub(crate) async fn output_with(
     let output = output.await.expect("the scenario ends in time").expect("it can be started");
     let printed = String::from_utf8_lossy(&output.stdout).into_owned();
     let complaints = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert!(output.status.success(), "{} failed:\n{printed}{complaints}", program.display());
+    assert!(
+        output.status.success(),
+        "{} failed at {endpoint}:\n{printed}{complaints}",
+        program.display()
+    );
     (printed, complaints)
 }
 
-/// Runs a scenario against a new node: it must say that its checks passed, and the node nothing.
-/// Returns what it printed to standard error.
+/// Runs a scenario against `dev` and against a cluster: it must say that its checks passed. Returns what it printed to standard error.
 ///
 /// # Panics
 /// If not.
 async fn assert_scenario(program: &Path, arguments: &[&str]) -> String {
+    let (dev, cluster) =
+        tokio::join!(against_dev(program, arguments), against_cluster(program, arguments));
+    for (printed, complaints) in [&dev, &cluster] {
+        assert!(printed.trim_end().ends_with("checks passed"), "{printed}{complaints}");
+    }
+    dev.1 + &cluster.1
+}
+
+async fn against_dev(program: &Path, arguments: &[&str]) -> (String, String) {
     let site = Site::new();
     let node = site.start().await;
-    // The bucket of exports and imports.
-    fs::create_dir_all(site.data().join("objects/lake")).expect("a folder can be made");
-    let (printed, complaints) = output_against(&node, program, arguments).await;
-    assert!(printed.trim_end().ends_with("checks passed"), "{printed}{complaints}");
+    fs::create_dir_all(site.data().join("objects").join(BUCKET)).expect("a folder can be made");
+    let output = output_against(&node, program, arguments).await;
     site.assert_quiet();
-    complaints
+    output
+}
+
+/// Three nodes that check signatures and enforce throughput.
+async fn against_cluster(program: &Path, arguments: &[&str]) -> (String, String) {
+    let objects = tempfile::tempdir().expect("a folder can be made");
+    fs::create_dir(objects.path().join(BUCKET)).expect("a folder can be made");
+    // The scenarios compare what eventually consistent reads find.
+    let mut cluster = Cluster::start_configured(3, "maxStalenessMillis: 0\n").await;
+    assert_eq!(cluster.admin(0, "status").await.get("throughput"), Some(&"Enforce".into()));
+    let store = format!("object-store put default file://{}", objects.path().display());
+    cluster.admin(0, &store).await;
+    let endpoint = format!("http://{}", cluster.address(0));
+    let output = output_of(program, arguments, &endpoint, ACCESS_KEY).await;
+    cluster.assert_sound();
+    output
 }
 
 /// The folder where `make clients` has built the scenario of a language. None if this machine has not
