@@ -3,6 +3,8 @@
 The arguments name the scenarios. ADMIN is that command as a list in JSON, and OBJECTS the folder of the object store.
 """
 
+from __future__ import annotations
+
 import json
 import os
 import shutil
@@ -22,6 +24,7 @@ SCHEMA = {
     "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
     "BillingMode": "PAY_PER_REQUEST",
 }
+STREAM = {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}
 ACCOUNT = boto3.client("sts").get_caller_identity()["Account"]
 TABLES = f"arn:aws:dynamodb:us-east-1:{ACCOUNT}:table/"
 ITEM_ACTIONS = "BatchWriteItem DeleteItem GetItem PutItem Query Scan UpdateItem"
@@ -46,7 +49,11 @@ def admin(line: str, *policy: Json, status: int = 0) -> subprocess.CompletedProc
     """Runs a command, with --policy if there are statements."""
     with tempfile.NamedTemporaryFile("w") as file:
         print(document(*policy), file=file, flush=True)
-        words = [*json.loads(os.environ["ADMIN"]), *line.split(), *(["--policy", file.name] if policy else [])]
+        words = [
+            *json.loads(os.environ["ADMIN"]),
+            *line.split(),
+            *(["--policy", file.name] if policy else []),
+        ]
         done = subprocess.run(words, capture_output=True, text=True, check=False)
     assert done.returncode == status, done
     return done
@@ -57,7 +64,11 @@ class Caller:
 
     def __init__(self, key: str, secret: str, token: str | None = None) -> None:
         """Connects with them."""
-        credentials = {"aws_access_key_id": key, "aws_secret_access_key": secret, "aws_session_token": token}
+        credentials = {
+            "aws_access_key_id": key,
+            "aws_secret_access_key": secret,
+            "aws_session_token": token,
+        }
         self.id = key
         self.db = boto3.client("dynamodb", **credentials)
         self.sts = boto3.client("sts", **credentials)
@@ -69,12 +80,19 @@ class Caller:
 
 def put_key(options: str, *policy: Json) -> Caller:
     """A key with a new secret."""
-    return Caller(*(line.split("=")[1] for line in admin(f"access-key put {options}", *policy).stdout.split()))
+    return Caller(
+        *(line.split("=")[1] for line in admin(f"access-key put {options}", *policy).stdout.split())
+    )
 
 
 def session(answer: Json) -> Caller:
     """The session in an answer of STS."""
-    return Caller(*(answer["Credentials"][part] for part in ["AccessKeyId", "SecretAccessKey", "SessionToken"]))
+    return Caller(
+        *(
+            answer["Credentials"][part]
+            for part in ["AccessKeyId", "SecretAccessKey", "SessionToken"]
+        )
+    )
 
 
 def refused(code: str, call: Callable[..., object], **parameters: object) -> str:
@@ -107,13 +125,18 @@ def make_table(name: str, **more: object) -> Json:
 def delete_table(name: str) -> None:
     """Returns when its name is free."""
     owner.delete_table(TableName=name)
-    owner.get_waiter("table_not_exists").wait(TableName=name, WaiterConfig={"Delay": 0.1, "MaxAttempts": 600})
+    owner.get_waiter("table_not_exists").wait(
+        TableName=name, WaiterConfig={"Delay": 0.1, "MaxAttempts": 600}
+    )
 
 
 def back_up(name: str) -> str:
     """The ARN of a backup that is available."""
     arn = owner.create_backup(TableName=name, BackupName="first")["BackupDetails"]["BackupArn"]
-    settled(lambda: owner.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"], "BackupStatus")
+    settled(
+        lambda: owner.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"],
+        "BackupStatus",
+    )
     return str(arn)
 
 
@@ -122,7 +145,9 @@ def keys() -> None:
     make_table("keyed")
     own = {"ForAllValues:StringEquals": {"dynamodb:LeadingKeys": "${aws:PrincipalTag/tenant}"}}
     policy = statement("Allow", "GetItem", TABLES + "keyed", Sid="Own", Condition=own)
-    key = put_key("--name billing-service-prod --tag tenant=a", policy, statement("Deny", "Scan", Sid="Never"))
+    key = put_key(
+        "--name billing-service-prod --tag tenant=a", policy, statement("Deny", "Scan", Sid="Never")
+    )
     key = put_key(f"{key.id} --expires-in 90d")
     assert admin(f"access-key set {key.id} --tag other=b").stderr == ""
     key.db.get_item(TableName="keyed", Key={"pk": {"S": "a"}})
@@ -132,17 +157,27 @@ def keys() -> None:
     get = 'GetItem {"TableName":"keyed","Key":{"pk":{"S":"b"}}}'
     for request, status, reason in [
         (get, 1, "it does not meet the conditions of statement Own of the identity policy"),
-        (f"{get} --context aws:PrincipalTag/tenant=b", 0, "by statement Own of the identity policy"),
+        (
+            f"{get} --context aws:PrincipalTag/tenant=b",
+            0,
+            "by statement Own of the identity policy",
+        ),
         ('Scan {"TableName":"keyed"}', 1, "by statement Never of the identity policy"),
         ("ListTables", 1, "no statement allows it"),
     ]:
-        assert reason in admin(f"access-key explain {key.id} {request}", status=status).stdout, request
+        assert reason in admin(f"access-key explain {key.id} {request}", status=status).stdout, (
+            request
+        )
     for _ in range(100):
         refused(DENIED, key.db.scan, TableName="keyed")
 
     assert "may do everything" in admin(f"access-key put {key.id}X --expires-in 90d").stderr
     assert key.id in admin("access-key delete billing-service-prod", status=1).stderr
-    for line in [f"delete {key.id[1:]}", f"set {key.id[1:]} --no-expiry", f"set {key.id} --remove-tag tenants"]:
+    for line in [
+        f"delete {key.id[1:]}",
+        f"set {key.id[1:]} --no-expiry",
+        f"set {key.id} --remove-tag tenants",
+    ]:
         admin(f"access-key {line}", status=1)
     admin("region delete eu-west-1", status=1)
     admin(f"access-key set {key.id} --no-policy")
@@ -153,7 +188,7 @@ def keys() -> None:
 
 def accounts() -> None:
     """ARNs match with the account of the cluster and with the default one. Others get a warning."""
-    table = make_table("ledger", StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
+    table = make_table("ledger", StreamSpecification=STREAM)
     arn, backup, key = table["TableArn"], back_up("ledger"), put_key("--name clerk")
     assert arn == "arn:aws:dynamodb:us-east-1:012345678901:table/ledger", arn
     streams = boto3.client("dynamodbstreams", endpoint_url=owner.meta.endpoint_url)
@@ -172,7 +207,9 @@ def accounts() -> None:
         warning = f'"{other}" can never match'
         assert warning in key.set_policy(statement("Allow", "*"), statement("Deny", "Scan", other))
         assert warning in admin("access-key list").stdout
-        owner.put_resource_policy(ResourceArn=arn, Policy=document(statement("Deny", "Scan", other, Principal="*")))
+        owner.put_resource_policy(
+            ResourceArn=arn, Policy=document(statement("Deny", "Scan", other, Principal="*"))
+        )
         assert warning in admin("tables").stdout
 
 
@@ -193,15 +230,21 @@ def backups() -> None:
 
     delete_table("saved")
     make_table("saved", Tags=[{"Key": "team", "Value": "shop"}])
-    key.set_policy(statement("Allow", "*", Condition={"StringEquals": {"aws:ResourceTag/team": "shop"}}))
+    key.set_policy(
+        statement("Allow", "*", Condition={"StringEquals": {"aws:ResourceTag/team": "shop"}})
+    )
     refused(DENIED, key.db.describe_backup, BackupArn=backup)
-    key.set_policy(statement("Allow", "*", Condition={"StringEquals": {"aws:ResourceTag/team": "pay"}}))
+    key.set_policy(
+        statement("Allow", "*", Condition={"StringEquals": {"aws:ResourceTag/team": "pay"}})
+    )
     key.db.describe_backup(BackupArn=backup)
 
 
 def exported(key: Caller, prefix: str) -> str:
     """How an export of `payments` ends."""
-    job = key.db.export_table_to_point_in_time(TableArn=TABLES + "payments", S3Bucket="lake", S3Prefix=prefix)
+    job = key.db.export_table_to_point_in_time(
+        TableArn=TABLES + "payments", S3Bucket="lake", S3Prefix=prefix
+    )
     arn = job["ExportDescription"]["ExportArn"]
     end = settled(lambda: owner.describe_export(ExportArn=arn)["ExportDescription"], "ExportStatus")
     return str(end.get("FailureMessage", end["ExportStatus"]))
@@ -215,8 +258,13 @@ def imported(key: Caller, prefix: str) -> str:
         InputCompressionType="GZIP",
         TableCreationParameters={"TableName": f"carts-{time.time_ns()}", **SCHEMA},
     )["ImportTableDescription"]["ImportArn"]
-    end = settled(lambda: owner.describe_import(ImportArn=arn)["ImportTableDescription"], "ImportStatus")
-    assert (end.get("FailureCode"), end["ImportedItemCount"]) in {(None, 1), ("S3AccessDenied", 0)}, end
+    end = settled(
+        lambda: owner.describe_import(ImportArn=arn)["ImportTableDescription"], "ImportStatus"
+    )
+    assert (end.get("FailureCode"), end["ImportedItemCount"]) in {
+        (None, 1),
+        ("S3AccessDenied", 0),
+    }, end
     return str(end.get("FailureMessage", end["ImportStatus"]))
 
 
@@ -224,7 +272,14 @@ def transfers() -> None:
     """Jobs obey a Deny of S3, and no import reads what its caller may not scan."""
     lake = Path(os.environ["OBJECTS"], "lake")
     lake.mkdir()
-    make_table("payments", Tags=[{"Key": "team", "Value": "pay"}])
+    intern = {"AWS": f"arn:aws:iam::{ACCOUNT}:user/intern"}
+    attached = document(statement("Deny", "Scan", TABLES + "payments", Principal=intern))
+    make_table(
+        "payments",
+        Tags=[{"Key": "team", "Value": "pay"}],
+        ResourcePolicy=attached,
+        StreamSpecification=STREAM,
+    )
     recovery = {"PointInTimeRecoveryEnabled": True}
     owner.update_continuous_backups(TableName="payments", PointInTimeRecoverySpecification=recovery)
     everything = statement("Allow", "*")
@@ -253,13 +308,21 @@ def transfers() -> None:
     assert imported(key, "own") == "COMPLETED"
 
     delete_table("payments")
-    key.set_policy(everything, statement("Deny", "*", Condition={"StringEquals": {"aws:ResourceTag/team": "pay"}}))
-    assert no_scan + "payments" in imported(key, "finance")
+    key.set_policy(
+        everything,
+        statement("Deny", "*", Condition={"StringEquals": {"aws:ResourceTag/team": "pay"}}),
+    )
+    for caller in [key, put_key("--name intern")]:
+        assert no_scan + "payments" in imported(caller, "finance")
 
 
 def only_items_of(variable: str) -> Json:
     """Allows to get the items whose key is the value of a variable."""
-    return statement("Allow", "GetItem", Condition={"ForAllValues:StringEquals": {"dynamodb:LeadingKeys": variable}})
+    return statement(
+        "Allow",
+        "GetItem",
+        Condition={"ForAllValues:StringEquals": {"dynamodb:LeadingKeys": variable}},
+    )
 
 
 def roles() -> None:
@@ -268,12 +331,20 @@ def roles() -> None:
     role = "access-key role role-of-all-tenants"
     admin(f"{role} --name tenant", status=1)
     trust = "--assumable-by gateway --assumable-by shop --session-tag Tenant"
-    arn = admin(f"{role} --name tenant {trust}", only_items_of("${aws:PrincipalTag/tenant}")).stdout.split("=")[1]
-    ask = {"RoleArn": arn.strip(), "RoleSessionName": "one", "Tags": [{"Key": "tenant", "Value": "a"}]}
+    arn = admin(
+        f"{role} --name tenant {trust}", only_items_of("${aws:PrincipalTag/tenant}")
+    ).stdout.split("=")[1]
+    ask = {
+        "RoleArn": arn.strip(),
+        "RoleSessionName": "one",
+        "Tags": [{"Key": "tenant", "Value": "a"}],
+    }
     own, other = ({"TableName": "tenants", "Key": {"pk": {"S": name}}} for name in "ab")
     gateway = put_key("--name gateway", statement("Allow", "DescribeLimits"))
     tenant = session(gateway.sts.assume_role(**ask))
-    assert tenant.sts.get_caller_identity()["Arn"] == f"arn:aws:sts::{ACCOUNT}:assumed-role/tenant/one"
+    assert (
+        tenant.sts.get_caller_identity()["Arn"] == f"arn:aws:sts::{ACCOUNT}:assumed-role/tenant/one"
+    )
     refused(DENIED, tenant.db.get_item, **other)
     refused("AccessDenied", tenant.sts.assume_role, **ask)
     refused("AccessDenied", boto3.client("sts").assume_role, **ask)
@@ -281,7 +352,10 @@ def roles() -> None:
     wrong: list[tuple[str, Json]] = [
         ("AccessDenied", {"Tags": [{"Key": "team", "Value": "a"}]}),
         ("AccessDenied", {"RoleArn": os.environ["ROLE"], "Tags": []}),
-        ("InvalidParameterValue", {"Tags": [{"Key": name, "Value": "a"} for name in ["tenant", "Tenant"]]}),
+        (
+            "InvalidParameterValue",
+            {"Tags": [{"Key": name, "Value": "a"} for name in ["tenant", "Tenant"]]},
+        ),
         ("ValidationError", {"ExternalId": "other"}),
     ]
     for code, change in wrong:
@@ -291,7 +365,11 @@ def roles() -> None:
 
     web_role = f"access-key role {os.environ['ROLE_ID']}"
     assert admin(web_role, only_items_of(f"${{{os.environ['PROVIDER']}:sub}}")).stderr == ""
-    token = {"RoleArn": os.environ["ROLE"], "RoleSessionName": "web", "WebIdentityToken": os.environ["TOKEN"]}
+    token = {
+        "RoleArn": os.environ["ROLE"],
+        "RoleSessionName": "web",
+        "WebIdentityToken": os.environ["TOKEN"],
+    }
     answer = gateway.sts.assume_role_with_web_identity(**token)
     pod = session(answer)
     pod.db.get_item(TableName="tenants", Key={"pk": {"S": answer["SubjectFromWebIdentityToken"]}})
@@ -319,7 +397,10 @@ def upgrade() -> None:
     policy = statement("Allow", "RestoreTableFromBackup ListTables", TABLES + "*")
     first = put_key("--name keeper", policy)
     for line in ["role role-of-all-tenants --assumable-by keeper", "put"]:
-        assert "raise-level" in admin(f"access-key {line}", only_items_of("${a.example:sub}"), status=1).stderr
+        assert (
+            "raise-level"
+            in admin(f"access-key {line}", only_items_of("${a.example:sub}"), status=1).stderr
+        )
     admin("raise-level")
     assert "below feature level 14" in admin("access-key list").stdout
     assert "below feature level 14" in first.set_policy(policy)
@@ -328,7 +409,9 @@ def upgrade() -> None:
         key.db.restore_table_from_backup(BackupArn=backup, TargetTableName=f"restored-{number}")
     assert first.set_policy({**policy, "Sid": "Changed"}) == ""
     first.db.list_tables()
-    refused(DENIED, first.db.restore_table_from_backup, BackupArn=backup, TargetTableName="restored")
+    refused(
+        DENIED, first.db.restore_table_from_backup, BackupArn=backup, TargetTableName="restored"
+    )
 
 
 for scenario in sys.argv[1:]:

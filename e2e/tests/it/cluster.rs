@@ -10,7 +10,7 @@
 
 mod content;
 mod declared_backups;
-mod disks;
+pub(crate) mod disks;
 mod doubts;
 mod handover;
 mod known;

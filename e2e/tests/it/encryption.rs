@@ -35,7 +35,7 @@ const WRITTEN: [&str; 7] = [
 ];
 
 /// The keys `cluster` and `payments`, and the configuration with them.
-fn keys() -> (TempDir, String) {
+pub(crate) fn keys() -> (TempDir, String) {
     let folder = tempfile::tempdir().expect("there is room");
     let keys = ["cluster", "payments"].map(|name| {
         fs::create_dir(folder.path().join(name)).expect("there is room");

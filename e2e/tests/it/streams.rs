@@ -1,5 +1,7 @@
 //! What the streams of tables show, read as applications read them, through the AWS SDK.
 
+mod deleted;
+
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -12,10 +12,10 @@ use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use stator_admin::api::{
     AccessKeys, Backup, BackupObject, Backups, CheckArchive, Checked, Clusters, Command, Contents,
-    DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, Explain, Explanation, Id,
-    KeyChange, Membership, NewAccessKey, NewBackup, Nodes, Partition, Partitions, Refused, Regions,
-    ReleaseTable, Replicas, Reset, RestoreArchived, ScaleUnits, SlowRequests, Status, Store,
-    Stores, Table, Tables,
+    DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, DeletedTables, Explain,
+    Explanation, Id, KeyChange, Membership, NewAccessKey, NewBackup, Nodes, Partition, Partitions,
+    Refused, Regions, ReleaseTable, Replicas, Reset, RestoreArchived, ScaleUnits, SlowRequests,
+    Status, Store, Stores, Table, Tables,
 };
 use stator_model::PartitionId;
 
@@ -120,6 +120,23 @@ impl Client {
     pub async fn tables_by_name(&self) -> Result<BTreeMap<String, Table>, Error> {
         let tables = self.tables().await?.tables;
         Ok(tables.into_iter().map(|table| (table.name.clone(), table)).collect())
+    }
+
+    /// All deleted tables that are kept for their streams, page after page.
+    pub async fn deleted_tables(&self) -> Result<DeletedTables, Error> {
+        let mut all: DeletedTables = self.get("/v1/deleted-tables").await?;
+        while let (true, Some(last)) = (all.more, all.tables.last()) {
+            let page: DeletedTables =
+                self.get(&format!("/v1/deleted-tables?after={}", last.id)).await?;
+            all.more = page.more && !page.tables.is_empty();
+            all.tables.extend(page.tables);
+        }
+        Ok(all)
+    }
+
+    /// Ends the streams of a deleted table.
+    pub async fn purge_table(&self, id: &str) -> Result<(), Error> {
+        self.order(Method::DELETE, &format!("/v1/deleted-tables/{id}"), None::<&()>).await
     }
 
     /// Has a table be as it is declared.

@@ -13,6 +13,8 @@
 //! | `POST /v1/tables/NAME/release` with a [`ReleaseTable`] | `{}`, once it is decided |
 //! | `POST /v1/tables/NAME/scale` with a [`ScaleUnits`] | `{}`, once it is decided |
 //! | `POST /v1/tables/NAME/cancel-restore` | `{}`, once it is decided that the table is deleted |
+//! | `GET /v1/deleted-tables`, `?after=ID` | [`DeletedTables`] that are kept for their streams, a page of them |
+//! | `DELETE /v1/deleted-tables/ID` | `{}`, once it is decided that its streams end; refused if there is no such table |
 //! | `GET /v1/object-stores`, `/v1/object-stores/NAME` | [`Stores`] or a [`Store`], each just probed |
 //! | `PUT /v1/object-stores/NAME` with a [`DeclareStore`] | `{}`, once it is decided |
 //! | `DELETE /v1/object-stores/NAME` | `{}`, once it is decided; also if there is no such store |
@@ -55,6 +57,7 @@ mod backup;
 mod check;
 mod command;
 mod contents;
+mod deleted_table;
 mod explain;
 mod id;
 mod key_change;
@@ -80,6 +83,7 @@ pub use contents::{
     ArchivedState, ArchivedTable, Clusters, Contents, Instants, Inventory, InventoryTable,
     RestoreArchived, RestoreStep,
 };
+pub use deleted_table::{DeletedTable, DeletedTables};
 pub use explain::{Explain, Explanation, Permission, PolicyStatement};
 pub use id::{Id, IdError, Named};
 pub use key_change::KeyChange;

@@ -14,8 +14,8 @@ use stator_model::{
 use crate::decide::is_settled;
 use crate::founding::implied_node;
 use crate::{
-    AccessKey, AccessKeyId, CatalogRole, Change, Contradiction, Error, Meta, NodeDescription,
-    NodeState, PartitionDescription,
+    AccessKey, AccessKeyId, CatalogRole, Change, Contradiction, Error, FeatureLevel, Meta,
+    NodeDescription, NodeState, PartitionDescription,
 };
 
 #[cfg(test)]
@@ -30,6 +30,8 @@ pub struct Catalog {
     tables: SharedMap<TableId, Arc<TableDescription>>,
     /// The same tables; byte order of names is the order of ListTables.
     names: SharedMap<Arc<str>, Arc<TableDescription>>,
+    /// The deleted tables that are kept for their streams, by the names that they had.
+    deleted: SharedMap<(String, TableId), Arc<TableDescription>>,
     partitions: SharedMap<PartitionId, Arc<PartitionDescription>>,
     /// Partitions that are being split, by their children, which have no records yet.
     splitting: SharedMap<PartitionId, PartitionId>,
@@ -162,6 +164,37 @@ impl Catalog {
     pub fn tables_after(&self, name: &str) -> impl Iterator<Item = &Arc<TableDescription>> {
         let after = (Bound::Excluded(name), Bound::Unbounded);
         self.names.range::<str, _>(after).map(|(_, table)| table)
+    }
+
+    /// The table with this id, if clients can name it. The remains of a deleted one lack its settings and its policy.
+    pub fn named_table(&self, id: &TableId) -> Option<&Arc<TableDescription>> {
+        self.table(id).filter(|table| table.is_named())
+    }
+
+    /// The deleted tables that are kept for their streams.
+    pub fn deleted_tables(&self) -> impl Iterator<Item = &Arc<TableDescription>> {
+        self.deleted.values()
+    }
+
+    /// The table of this name, and the deleted ones that had it.
+    pub fn lives_of<'a>(
+        &'a self,
+        name: &str,
+    ) -> impl Iterator<Item = &'a Arc<TableDescription>> + use<'a> {
+        let key = |byte| (name.to_owned(), TableId::from_bytes([byte; 16]));
+        let deleted = self.deleted.range(key(0)..=key(u8::MAX)).map(|(_, table)| table);
+        self.table_by_name(name).into_iter().chain(deleted)
+    }
+
+    /// Whether clients find the streams of a table.
+    pub fn shows_streams(&self, table: &TableDescription) -> bool {
+        table.status != TableStatus::Deleting
+            || !table.is_doomed() && self.has_level(FeatureLevel::STREAMS_OF_DELETED_TABLES)
+    }
+
+    /// Whether the cluster is at this level, or above.
+    pub fn has_level(&self, level: FeatureLevel) -> bool {
+        self.meta().is_some_and(|meta| meta.level >= level)
     }
 
     /// A partition.
@@ -426,6 +459,9 @@ impl Catalog {
         if table.replication.is_some() {
             self.replicated.insert_mut(table.id, Arc::clone(table));
         }
+        if table.deleted().is_some() {
+            self.deleted.insert_mut((table.name.clone(), table.id), Arc::clone(table));
+        }
         if table.is_named() {
             self.names.insert_mut(table.name.as_str().into(), Arc::clone(table));
         }
@@ -434,7 +470,10 @@ impl Catalog {
     fn remove_table(&mut self, id: TableId) {
         if let Some(table) = self.tables.get(&id) {
             self.with_policies -= usize::from(!table.settings.policies.0.is_empty());
-            self.names.remove_mut(table.name.as_str());
+            if table.is_named() {
+                self.names.remove_mut(table.name.as_str());
+            }
+            self.deleted.remove_mut(&(table.name.clone(), id));
             self.tables.remove_mut(&id);
             self.replicated.remove_mut(&id);
         }
@@ -481,7 +520,9 @@ impl Catalog {
     fn refuse_second_name(&self, change: &Change) -> Result<(), Contradiction> {
         let Change::PutTable(table) = change else { return Ok(()) };
         match self.table_by_name(&table.name) {
-            Some(other) if other.id != table.id => Err(Contradiction::NameTwice(table.id)),
+            Some(other) if other.id != table.id && table.is_named() => {
+                Err(Contradiction::NameTwice(table.id))
+            }
             Some(_) | None => Ok(()),
         }
     }

@@ -39,6 +39,8 @@ pub enum Command {
         /// Its name.
         name: String,
     },
+    /// End the streams of a deleted table, and destroy its partitions.
+    PurgeTable(TableId),
     /// The object that owned a table is gone.
     ReleaseTable {
         /// The table's name.

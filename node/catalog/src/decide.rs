@@ -11,6 +11,8 @@
 //! ACTIVE if what it changes is done once it is decided. A change on which the evaluation of commands depends makes a new
 //! version of the description. One that clients wait for, of the stream, has the table be UPDATING until the last
 //! PartitionConfigured.
+//!
+//! A DELETING table with a stream gives up its name, and keeps its partitions until PurgeTable.
 
 mod absence;
 mod access_key;
@@ -22,6 +24,7 @@ mod loading;
 mod node;
 mod owner;
 mod region;
+mod remains;
 mod replicas;
 mod scaling;
 mod split;
@@ -65,13 +68,14 @@ impl Catalog {
     /// # Errors
     /// A [`Refusal`] if the state does not allow the command.
     pub fn decide(&self, command: &Command, now: UnixMillis) -> Result<Decision, Refusal> {
-        match command {
+        let mut decision = match command {
             Command::CreateTable(new) => self.create_table(new, now),
             Command::CreateTransactionTable(secret) => self.create_transaction_table(*secret, now),
             Command::UpdateTable { name, claim, update } => {
                 self.update_table((name, claim), update, now)
             }
             Command::DeleteTable { name } => self.delete_table(name, now),
+            Command::PurgeTable(id) => self.purge_table(*id),
             Command::ReleaseTable { name, object, delete } => {
                 self.release_table(name, object, *delete, now)
             }
@@ -91,7 +95,9 @@ impl Catalog {
             Command::Archive(command) => self.decide_archive(command, now),
             Command::Job(command) => self.decide_job(command, now),
             Command::Region(command) => self.decide_region(command, now),
-        }
+        }?;
+        self.keep_streams(&mut decision, now);
+        Ok(decision)
     }
 
     fn set_throughput(&self, throughput: ThroughputMode) -> Result<Decision, Refusal> {
@@ -119,8 +125,9 @@ impl Catalog {
         self.check_level(!definition.global_indexes.is_empty(), FeatureLevel::GLOBAL_INDEXES)?;
         self.check_level(true, level_of_settings(&definition.settings))?;
         self.check_level(new.replication.is_some(), FeatureLevel::REGIONS)?;
-        let table =
-            Arc::new(TableDescription { loading: self.loading_of(new)?, ..describe(new, now) });
+        let mut table = TableDescription { loading: self.loading_of(new)?, ..describe(new, now) };
+        self.label_apart(&mut table);
+        let table = Arc::new(table);
         // Indexes begin with as many each, as far as their table leaves room.
         let room = INITIAL_PARTITIONS - new.partitions.get();
         let count = u32::try_from(table.global_indexes.len()).unwrap_or(u32::MAX);
@@ -168,10 +175,10 @@ impl Catalog {
         update: &TableUpdate,
         now: UnixMillis,
     ) -> Result<Decision, Refusal> {
-        let table = self.named(name)?;
         if let (Claim::Client, Some(update)) = (claim, &update.policy) {
-            return self.update_policy(table, update, now);
+            return self.update_policy(name, update, now);
         }
+        let table = self.named(name)?;
         let owner = claim.owner_of(table)?;
         self.check_owner(&owner)?;
         if *claim == Claim::Client && update.settings.tags == TagUpdate::Keep {
@@ -181,6 +188,7 @@ impl Catalog {
         let mut updated = TableDescription { owner, ..update::updated(table, update, now)? };
         self.check_level(updated.settings != table.settings, level_of_settings(&updated.settings))?;
         self.archive_as_needed(&mut updated, now);
+        self.label_apart(&mut updated);
         if table.global().is_some() && updated.streams != table.streams {
             return Err(RegionRefusal::StreamNeeded.into());
         }
@@ -190,21 +198,29 @@ impl Catalog {
     /// A policy can be changed whatever else goes on: revoking a right must not wait for an index.
     fn update_policy(
         &self,
-        table: &TableDescription,
+        name: &str,
         update: &PolicyUpdate,
         now: UnixMillis,
     ) -> Result<Decision, Refusal> {
-        // An object says nothing about the policies of streams.
-        if update.attachment == Attachment::Table {
-            Claim::Client.owner_of(table)?;
-        }
-        if matches!(table.status, TableStatus::Creating | TableStatus::Deleting) {
+        let (table, is_gone) = match update.attachment {
+            Attachment::Table => {
+                let table = self.named(name)?;
+                Claim::Client.owner_of(table)?;
+                (table, table.status == TableStatus::Deleting)
+            }
+            // An object says nothing about the policies of streams.
+            Attachment::Stream(label) => {
+                let table = self.with_label(name, label).map_or_else(|| self.named(name), Ok)?;
+                (table, !self.shows_streams(table))
+            }
+        };
+        if is_gone || table.status == TableStatus::Creating {
             return Err(in_use(table));
         }
         let update = TableUpdate { policy: Some(update.clone()), ..TableUpdate::default() };
         let updated = Arc::new(update::updated(table, &update, now)?);
         self.check_level(true, level_of_settings(&updated.settings))?;
-        let change = (*updated != *table).then(|| Change::PutTable(Arc::clone(&updated)));
+        let change = (updated != *table).then(|| Change::PutTable(Arc::clone(&updated)));
         Ok(Decision { changes: Vec::from_iter(change), outcome: Outcome::Updated(updated) })
     }
 
@@ -293,7 +309,7 @@ impl Catalog {
         version: DescriptionVersion,
     ) -> Result<Decision, Refusal> {
         let (partition, table) = self.partition_and_table(id)?;
-        if version <= partition.version || version > table.version {
+        if version <= partition.version || version > table.target_version() {
             let version = partition.version;
             return Err(Refusal::AlreadyConfigured { partition: id, version });
         }

@@ -49,7 +49,7 @@ pub async fn by_all(
     let question: Bytes =
         [ids.start(), ids.end()].iter().flat_map(|id| id.get().to_le_bytes()).collect();
     let others: Vec<_> = here.view(|picture| {
-        let is_known = picture.catalog.meta().is_some_and(|it| it.level >= FeatureLevel::SPLITS);
+        let is_known = picture.catalog.has_level(FeatureLevel::SPLITS);
         let nodes = picture.catalog.nodes().map(|node| node.id);
         nodes.filter(|node| is_known && *node != here.id() && here.is_up(*node)).collect()
     });

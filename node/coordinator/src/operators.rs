@@ -29,6 +29,7 @@ pub mod backups;
 mod catalog;
 pub mod check;
 pub mod contents;
+pub mod deleted_tables;
 mod first_items;
 mod order;
 pub mod regions;
@@ -88,6 +89,7 @@ pub async fn operate(here: &impl Environment, order: &Order) -> Result<(), Failu
         | Order::ReleaseChild(_)
         | Order::Archive(_)
         | Order::ReleaseTable(..)
+        | Order::PurgeTable(_)
         | Order::ScaleTable(..)
         | Order::PutAccessKey(..)
         | Order::ChangeAccessKey(..)
@@ -157,6 +159,7 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
         Order::ReleaseTable(name, release) => {
             return follow_object(here, name, TableOrder::Release(release), deadline).await;
         }
+        Order::PurgeTable(id) => return deleted_tables::purge(here, id, deadline).await,
         Order::Backups(order) => return archive::carry_out(here, order, deadline).await,
         Order::Regions(order) => return regions::carry_out(here, order, deadline).await,
         Order::ScaleTable(name, ScaleUnits { index, from, to }) => {
@@ -199,6 +202,7 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
         | Order::Archive(_)
         | Order::DeclareTable(..)
         | Order::ReleaseTable(..)
+        | Order::PurgeTable(_)
         | Order::ScaleTable(..)
         | Order::PutAccessKey(..)
         | Order::ChangeAccessKey(..)

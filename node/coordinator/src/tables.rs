@@ -280,10 +280,9 @@ async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply
     }
     let (before, held) = match alteration {
         Alteration::UpdateTable(input) => counted(here, input.table()).await.unzip(),
-        Alteration::ResourcePolicy(_) => (
-            here.view(|picture| picture.catalog.table_by_name(alteration.table().name()).cloned()),
-            None,
-        ),
+        Alteration::ResourcePolicy(change) => {
+            (here.view(|picture| change.table(&picture.catalog, here.service())), None)
+        }
         // These answer nothing of the table.
         Alteration::UpdateTimeToLive(_)
         | Alteration::TagResource(_)

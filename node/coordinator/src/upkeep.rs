@@ -2,17 +2,22 @@
 //! deleted is given back.
 //!
 //! The first two are entries of a partition's log, so only its leader asks for them. Space is given back by each replica for itself.
+//! The leader of the catalog purges the deleted tables whose streams have had their time.
 
 mod backlog;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use stator_model::{TableDescription, Timestamp, UnixMillis};
-use stator_replica::{Event, ReplicaHandle, deleted, expiry, outdated, rebuild, relieve, unshown};
+use stator_catalog::Command;
+use stator_model::{PartitionId, TableDescription, Timestamp, UnixMillis};
+use stator_replica::{
+    CatalogRequest, Event, ReplicaHandle, deleted, expiry, outdated, rebuild, relieve, unshown,
+};
 
 use self::backlog::Backlog;
-use crate::{Environment, Noted};
+use crate::archive::agreed;
+use crate::{Environment, Noted, replica};
 
 /// How often partitions are looked at that have more to do than is done at one time.
 const GO_ON_AFTER: Duration = Duration::from_millis(100);
@@ -47,6 +52,7 @@ pub async fn run(here: &impl Environment) {
         let mut due = here.view(|picture| owned(picture.led()));
         if backlog.is_empty() || is_nearly_full || here.now() >= looked + interval {
             looked = here.now();
+            purge_tables(here);
         } else {
             due.retain(|(handle, _)| backlog.contains(handle.partition()));
         }
@@ -75,8 +81,35 @@ pub async fn give_back(here: &impl Environment) {
 /// Has each partition that is led here take a step; returns whether there may be more to do. `relief`: one of so many records of streams
 /// goes before its time.
 pub async fn keep_up(here: &impl Environment, relief: Option<u64>) -> bool {
+    purge_tables(here);
     let led = here.view(|picture| owned(picture.led()));
     !take_steps(here, led, &Backlog::default(), relief).await.is_empty()
+}
+
+/// When a deleted table is purged.
+pub(crate) fn end_of_remains(
+    here: &impl Environment,
+    table: &TableDescription,
+) -> Option<UnixMillis> {
+    Some(UnixMillis(table.streams_disabled()?.0.saturating_add(kept_millis(here))))
+}
+
+fn kept_millis(here: &impl Environment) -> u64 {
+    u64::try_from(here.settings().changes_kept.as_millis()).unwrap_or(u64::MAX)
+}
+
+/// Has the catalog purge what is due, if it is led here. What fails is found again.
+fn purge_tables(here: &impl Environment) {
+    if replica(here, PartitionId::CATALOG).is_none_or(|catalog| !catalog.is_serving()) {
+        return;
+    }
+    let (catalog, now) = (here.view(|picture| Arc::clone(&picture.catalog)), agreed(here));
+    for table in catalog.deleted_tables() {
+        if end_of_remains(here, table).is_some_and(|end| end <= now) {
+            let (command, responder) = (Command::PurgeTable(table.id), Box::new(drop));
+            here.send(Event::Catalog(CatalogRequest { command, responder }));
+        }
+    }
 }
 
 /// Has each of these partitions take a step; returns the backlog after that.
@@ -113,8 +146,7 @@ async fn take_step(
     let (engine, settings) = (here.engine(), here.settings());
     // IMPORTANT: by the clock that counts for timestamps. The core does nothing before its time.
     let at = here.view(|picture| picture.ahead.agreed(here.wall()));
-    let kept = u64::try_from(settings.changes_kept.as_millis()).unwrap_or(u64::MAX);
-    let until = Timestamp::ZERO.after(UnixMillis(at.0.saturating_sub(kept)));
+    let until = Timestamp::ZERO.after(UnixMillis(at.0.saturating_sub(kept_millis(here))));
     let outdated = outdated(engine, handle, table, (until, at), most);
     if matches!(outdated, Ok(Some(_))) {
         here.note(Noted::ChangesOutdated(until));

@@ -251,12 +251,18 @@ impl Backup {
 }
 
 impl TableDescription {
-    /// Whether its partitions are to be destroyed. One that is DELETING keeps them until its last backups are made, and other
-    /// regions have its last writes.
+    /// Whether its partitions are to be destroyed. One that is DELETING keeps them until its last backups are made, other
+    /// regions have its last writes, and its streams have ended.
     pub fn is_doomed(&self) -> bool {
         self.status == crate::TableStatus::Deleting
             && self.archiving.is_none()
             && self.global().is_none()
+            && self.deleted().is_none()
+    }
+
+    /// Whether its replicas are repaired and moved.
+    pub fn is_maintained(&self) -> bool {
+        self.status != crate::TableStatus::Deleting || self.deleted().is_some()
     }
 
     /// The restore that fills it, if one does.

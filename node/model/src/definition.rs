@@ -147,6 +147,7 @@ impl TableDefinition {
                 .map(|_| Archiving { since: version, recovery_enabled: Some(now) }),
             loading: None,
             restored: None,
+            remains: None,
             replication: None,
             billing: self.billing,
             owner: TableOwner::Api,

@@ -82,6 +82,8 @@ id!(
 impl DescriptionVersion {
     /// The version under which every partition begins.
     pub const FIRST: Self = Self(1);
+    /// That of a partition which keeps only the streams of a deleted table. No description has it, and so no command.
+    pub const LAST: Self = Self(u64::MAX);
 }
 
 impl PartitionId {

@@ -42,6 +42,7 @@ pub mod pause;
 #[cfg(debug_assertions)]
 pub mod planted;
 pub mod region;
+mod remains;
 pub mod replication;
 pub mod resource_policy;
 pub mod rules;
@@ -79,6 +80,7 @@ pub use object_store::{
     DEFAULT_STORE, Hidden, ObjectStore, RecoverFrom, StoreKind, StoreLimits, StoreUri,
 };
 pub use region::{LastWrite, RegionId, RemoteCluster, Stamp};
+pub use remains::Remains;
 pub use replication::{
     Link, Member, MemberRefusal, Phase, ReplicaStatus, Replication, SettingsChanged,
 };

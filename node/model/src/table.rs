@@ -281,6 +281,8 @@ pub struct TableDescription {
     pub restored: Option<Arc<crate::Restore>>,
     /// Its members in other regions, if it has ever had or asked for one.
     pub replication: Option<Arc<Replication>>,
+    /// What is left of it, if it was deleted with a stream.
+    pub remains: Option<crate::Remains>,
     /// How it is paid for.
     pub billing: Billing,
     /// What decides all of this.
@@ -304,9 +306,9 @@ impl Billing {
 }
 
 impl TableDescription {
-    /// Whether clients can name it: it holds neither the entries of an index nor the rows of transactions.
+    /// Whether clients can name it: it holds neither the entries of an index nor the rows of transactions, and is no remains.
     pub fn is_named(&self) -> bool {
-        self.index_of.is_none() && self.id != TableId::TRANSACTIONS
+        self.index_of.is_none() && self.id != TableId::TRANSACTIONS && self.remains.is_none()
     }
 
     /// How the table or this global index is paid for, and when its units were changed; `None` if there is no such index.

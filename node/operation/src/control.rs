@@ -117,7 +117,7 @@ impl Alteration {
             Self::UpdateTimeToLive(input) => input.validate(service),
             Self::TagResource(input) => input.validate(service),
             Self::UntagResource(input) => input.validate(service),
-            Self::ResourcePolicy(change) => change.validate(catalog, service),
+            Self::ResourcePolicy(change) => return change.validate(catalog, service),
             Self::Scaling(input) => input.validate(service),
         }?;
         match catalog.table_by_name(self.table().name()).filter(|it| it.loading.is_some()) {

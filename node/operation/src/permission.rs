@@ -187,14 +187,17 @@ pub fn any_use(
 
 /// The table whose tags and policies count for a resource. That of a backup or a job is not whichever has its name now.
 fn table_of<'a>(catalog: &'a Catalog, resource: Resource<'_>) -> Option<&'a Arc<TableDescription>> {
-    let Resource::Other(name, rest) = resource else {
-        return catalog.table_by_name(resource.table()?);
+    let (name, rest) = match resource {
+        Resource::Stream(name, label) => return crate::streams::table_of(catalog, name, label),
+        Resource::Other(name, rest) => (name, rest),
+        Resource::Table(name) | Resource::Index(name, _) => return catalog.table_by_name(name),
+        Resource::None | Resource::Foreign(_) => return None,
     };
     let then = match rest.split_once('/')? {
         ("backup", id) => &catalog.backup(id.parse().ok()?)?.table,
         (_, id) => &catalog.job(id.parse().ok()?)?.table,
     };
-    (then.name == name).then(|| catalog.table(&then.id).unwrap_or(then))
+    (then.name == name).then(|| catalog.named_table(&then.id).unwrap_or(then))
 }
 
 impl Judge<'_> {

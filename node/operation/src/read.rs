@@ -63,6 +63,13 @@ pub enum Place {
     Changes(ChangeWalk),
 }
 
+impl Place {
+    /// Whether it is in a stream, and not among items.
+    pub const fn is_of_stream(&self) -> bool {
+        matches!(self, Self::Shards(_) | Self::Changes(_))
+    }
+}
+
 /// What a transaction wants to know of an item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wanted {

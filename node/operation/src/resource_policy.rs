@@ -116,7 +116,13 @@ impl Target {
         catalog: &'a Catalog,
         service: &ServiceInfo,
     ) -> Result<(&'a Arc<TableDescription>, Attachment), ApiError> {
-        let table = loaded(catalog, self.table.resource_name(service)?);
+        let name = self.table.resource_name(service)?;
+        let table = match &self.stream {
+            Some(label) => {
+                streams::table_of(catalog, name, label).filter(|it| it.loading.is_none())
+            }
+            None => loaded(catalog, name),
+        };
         let found =
             table.and_then(|table| Some((table, attachment(table, self.stream.as_deref())?)));
         found.ok_or_else(|| match self.stream {
@@ -173,6 +179,11 @@ impl Change {
     /// Whether it is about a stream, of whose policy no manifest says anything.
     pub const fn is_of_stream(&self) -> bool {
         self.target.stream.is_some()
+    }
+
+    /// The table that has the policy. That of a stream may be deleted.
+    pub fn table(&self, catalog: &Catalog, service: &ServiceInfo) -> Option<Arc<TableDescription>> {
+        self.target.find(catalog, service).ok().map(|(table, _)| Arc::clone(table))
     }
 
     pub(crate) const fn operation(&self) -> Operation {

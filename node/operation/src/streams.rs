@@ -14,7 +14,7 @@ mod record;
 use std::sync::Arc;
 
 use stator_catalog::Catalog;
-use stator_model::{STREAM_RETENTION_MILLIS, Stream, TableDescription, TableStatus, UnixMillis};
+use stator_model::{STREAM_RETENTION_MILLIS, Stream, TableDescription, UnixMillis};
 use stator_protocol::ApiError;
 
 use crate::constraint::{Violations, invalid};
@@ -108,9 +108,25 @@ fn find<'a>(
     reference: &StreamReference,
     (catalog, service, now): (&'a Catalog, &ServiceInfo, UnixMillis),
 ) -> Option<FoundStream<'a>> {
-    let table = catalog.table_by_name(reference.local_table(service)?)?;
-    let is_meant =
-        |stream: &&Stream| stream.is_readable(now) && label(stream.enabled) == reference.label();
-    let stream = *table.streams.iter().find(is_meant)?;
-    (table.status != TableStatus::Deleting).then_some(FoundStream { table, stream })
+    let table = table_of(catalog, reference.local_table(service)?, reference.label())?;
+    let stream = table.readable_streams(now).find(|it| label(it.enabled) == reference.label())?;
+    catalog.shows_streams(table).then_some(FoundStream { table, stream })
+}
+
+/// The table that the ARN of a stream means: a deleted one if the stream is its own, else that of this name.
+pub(crate) fn table_of<'a>(
+    catalog: &'a Catalog,
+    name: &str,
+    stream: &str,
+) -> Option<&'a Arc<TableDescription>> {
+    let is_meant = |it: &Stream| label(it.enabled) == stream;
+    let owner = catalog.lives_of(name).find(|table| table.streams.iter().any(is_meant));
+    owner.or_else(|| catalog.table_by_name(name))
+}
+
+impl ServiceInfo {
+    /// The ARN of the stream that was enabled then.
+    pub fn stream_arn(&self, table: &str, enabled: UnixMillis) -> String {
+        format!("{}/stream/{}", self.table_arn(table), label(enabled))
+    }
 }

@@ -46,9 +46,7 @@ pub enum Admission {
 impl Admission {
     /// That of the transactions of a cluster.
     pub fn of(catalog: &Catalog) -> Self {
-        Self::whole_if(
-            catalog.meta().is_some_and(|it| it.level >= FeatureLevel::WHOLE_TRANSACTIONS),
-        )
+        Self::whole_if(catalog.has_level(FeatureLevel::WHOLE_TRANSACTIONS))
     }
 
     pub(crate) const fn whole_if(is_whole: bool) -> Self {

@@ -17,7 +17,9 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use stator_model::{KeyHash, LocalIndexId, LogIndex, PartitionId, TabletId, Term, planted};
+use stator_model::{
+    DescriptionVersion, KeyHash, LocalIndexId, LogIndex, PartitionId, TabletId, Term, planted,
+};
 use stator_store::state::{ConfState, IndexTotals, LastSplit, OpenShard, Origin, PartitionState};
 use stator_store::{Batch, Engine, keys};
 
@@ -263,6 +265,9 @@ impl Applier {
             let partition = handle.partition();
             let Some(state) = self.states.get(&(partition, handle.tablet())) else { continue };
             handle.set_statistics(state);
+            if state.description_version == DescriptionVersion::LAST {
+                handle.keep_only_streams();
+            }
             handle.set_applied(state.applied);
             let tablet = handle.tablet();
             done.push(Applied::UpTo { partition, tablet, index, state: changed });

@@ -1,15 +1,17 @@
-//! Deletes what a partition left in a tablet that others go on using.
+//! Deletes what a partition left in a tablet that others go on using, and the items of a deleted table whose streams stay.
 
 use std::ops::Bound;
 
 use stator_model::{PartitionId, TabletId};
 use stator_store::state::PartitionState;
-use stator_store::{Batch, Engine, Result, keys, own_entries};
+use stator_store::{Batch, Engine, Result, keys, own_entries, own_items};
+
+use crate::ReplicaHandle;
 
 /// Entries that are deleted at one time.
 const AT_ONCE: usize = 1_000;
 
-/// Deletes all that a partition has in a tablet, once no replica has it there any more.
+/// Deletes all that a partition has in a tablet, once no replica has it there any more; or only its items.
 ///
 /// IMPORTANT: the partition's state goes last. As long as that is there, a start finds what is left and begins again.
 #[derive(Debug)]
@@ -18,11 +20,18 @@ pub struct Clearing {
     partition: PartitionId,
     /// The last key that was deleted, or that of the state.
     after: Vec<u8>,
+    keeps_streams: bool,
 }
 
 impl Clearing {
     pub(crate) fn new(tablet: TabletId, partition: PartitionId) -> Self {
-        Self { tablet, partition, after: keys::state_key(partition).to_vec() }
+        Self { tablet, partition, after: keys::state_key(partition).to_vec(), keeps_streams: false }
+    }
+
+    /// That of the items of a replica, if it keeps only streams. Each replica does it for itself, and again after a start or a snapshot.
+    pub(crate) fn of_items(handle: &ReplicaHandle) -> Option<Self> {
+        let all = || Self::new(handle.tablet(), handle.partition());
+        handle.has_only_streams().then(|| Self { keeps_streams: true, ..all() })
     }
 
     /// The tablet.
@@ -40,7 +49,12 @@ impl Clearing {
         let range = PartitionState::decode(&state)?.range;
         let (view, mut batch) = (engine.snapshot()?, Batch::new());
         let from = [&*self.after, &[0]].concat();
-        for entry in own_entries(&*view, tablet, (self.partition, &range), &from).take(AT_ONCE) {
+        let own = (self.partition, &range);
+        let entries: Box<dyn Iterator<Item = _>> = match self.keeps_streams {
+            true => Box::new(own_items(&*view, tablet, own, &from)),
+            false => Box::new(own_entries(&*view, tablet, own, &from)),
+        };
+        for entry in entries.take(AT_ONCE) {
             self.after = entry?.0.to_vec();
             batch.delete(tablet, &self.after);
         }
@@ -50,6 +64,9 @@ impl Clearing {
         }
         let (start, end) = keys::item_bounds(&range);
         engine.drop_deleted(tablet, (&start, &end))?;
+        if self.keeps_streams {
+            return Ok(None);
+        }
         batch.delete(tablet, &key);
         engine.commit(batch).map(|()| None)
     }

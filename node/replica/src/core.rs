@@ -292,6 +292,11 @@ impl Core {
                 if serves_anew {
                     self.changed(partition);
                 }
+                if state.is_some()
+                    && let Some(replica) = self.replicas.get(partition)
+                {
+                    self.output.clear.extend(Clearing::of_items(replica.group.handle()));
+                }
             }
             Applied::Split { parent, tablet, index, child } => {
                 self.splits.push(PendingSplit { parent, tablet, index, child: *child });
@@ -346,6 +351,7 @@ impl Core {
             if let Some(restored) = progress.restored.take() {
                 self.tablets.used(restored.tablet, *partition);
                 let tablet = replica.begin_anew(restored, &mut self.output.apply);
+                self.output.clear.extend(Clearing::of_items(replica.group.handle()));
                 self.log.close(*partition, tablet);
                 self.picture.replica_changed(*partition);
             }

@@ -14,8 +14,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use stator_capacity::Meter;
 use stator_model::{
-    KeyRange, Location, LogIndex, NodeId, PartitionId, TableDescription, TabletId, Timestamp,
-    UnixMillis, planted,
+    DescriptionVersion, KeyRange, Location, LogIndex, NodeId, PartitionId, TableDescription,
+    TabletId, Timestamp, UnixMillis, planted,
 };
 use stator_operation::read::Place;
 use stator_store::state::{IndexTotals, PartitionState};
@@ -37,6 +37,7 @@ pub struct ReplicaHandle {
     /// Whether the partition was new then.
     was_new: AtomicBool,
     ended: AtomicBool,
+    has_only_streams: AtomicBool,
     asleep: AtomicBool,
     /// Until when no other node can lead, in microseconds; [`FOR_EVER`] if none ever can.
     lease: AtomicU64,
@@ -105,6 +106,9 @@ impl ReplicaHandle {
             since: AtomicU64::new(0),
             was_new: AtomicBool::new(false),
             ended: AtomicBool::new(false),
+            has_only_streams: AtomicBool::new(
+                state.description_version == DescriptionVersion::LAST,
+            ),
             asleep: AtomicBool::new(false),
             lease: AtomicU64::new(0),
             complete: AtomicU64::new(0),
@@ -155,9 +159,22 @@ impl ReplicaHandle {
     }
 
     /// Whether what was read at a place until now counts. It does not if the replica has ended meanwhile: then it may have lost its tablet. Nor
-    /// if the place belongs to another partition by now, or always did.
+    /// if the place belongs to another partition by now, or always did, or if its items are being deleted.
     pub fn vouches_for(&self, place: &Place) -> bool {
-        self.covers(place) && !self.has_ended()
+        self.covers(place)
+            && !self.has_ended()
+            && (place.is_of_stream() || !self.has_only_streams())
+    }
+
+    /// Whether it has applied the deletion of its table.
+    pub(crate) fn has_only_streams(&self) -> bool {
+        self.has_only_streams.load(Ordering::Acquire)
+    }
+
+    /// IMPORTANT: before an item is deleted. A reader whose catalog still has the table must not find it empty.
+    pub(crate) fn keep_only_streams(&self) {
+        self.has_only_streams.store(true, Ordering::Release);
+        self.watches.doubt(self.partition);
     }
 
     /// Whether all of a place lies in the partition.

@@ -131,7 +131,7 @@ impl<'a> Look<'a> {
     }
 
     fn upkeep(&self, effects: Vec<Effect>, not_before: UnixMillis) -> Upkeep {
-        let (partition, version) = (self.handle.partition(), self.table.version);
+        let (partition, version) = (self.handle.partition(), self.table.target_version());
         Upkeep { not_before, ..Upkeep::new(partition, version, self.found, effects) }
     }
 

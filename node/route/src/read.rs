@@ -94,7 +94,9 @@ impl<R: Reading> ReadRoute<R> {
             return self.answer(Some(error));
         }
         let Some(part) = command.next() else { return self.answer(None) };
-        if let Err(error) = serving(catalog, part.table) {
+        let is_shown = part.place.is_of_stream()
+            && catalog.table(&part.table).is_some_and(|table| catalog.shows_streams(table));
+        if !is_shown && let Err(error) = serving(catalog, part.table) {
             return self.answer(Some(error));
         }
         if now >= self.deadline {

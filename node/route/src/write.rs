@@ -187,7 +187,7 @@ impl WriteRoute {
 /// The command, validated against the description of its table as it is now.
 fn up_to_date(command: Box<ItemCommand>, catalog: &Catalog) -> Result<Box<ItemCommand>, ApiError> {
     let table = serving(catalog, command.table()).or_else(|error| {
-        // A table that is being deleted may wait for its last backup, and that for its intents.
+        // A table that is being deleted needs its intents finished, for its last backup and for its stream.
         let is_finish = matches!(*command, ItemCommand::Finish(_));
         catalog.table(&command.table()).filter(|it| is_finish && !it.is_doomed()).ok_or(error)
     })?;

@@ -38,7 +38,7 @@ pub(crate) struct AtOnce {
 enum After {
     /// There is a table of this name, with its indexes, and it serves.
     Serves(String),
-    /// This table is gone.
+    /// This table is gone, and the shards of its stream have ended.
     Gone(TableId),
     /// No backup of the table of this name is under way.
     BackedUp(String),
@@ -89,7 +89,9 @@ impl AtOnce {
     async fn wait(&self, after: After) {
         let is_there = |node: &Arc<Node>| {
             node.look(|catalog| match &after {
-                After::Gone(id) => catalog.table(id).is_none(),
+                After::Gone(id) => catalog.table(id).is_none_or(|table| {
+                    table.deleted().is_some() && catalog.runs_under(*id, table.target_version())
+                }),
                 After::BackedUp(name) => {
                     catalog.backups_under_way().all(|it| it.table.name != *name)
                 }

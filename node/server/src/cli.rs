@@ -11,6 +11,7 @@ use stator_model::StoreUri;
 mod access_key;
 mod admin;
 mod archive;
+mod deleted_tables;
 mod recover;
 mod regions;
 mod sidecar;
@@ -20,6 +21,7 @@ pub use admin::{Admin, AdminCommand};
 pub use archive::{
     ArchiveCommand, BackupCommand, LostCluster, PutStore, RestoreCommand, StoreCommand,
 };
+pub use deleted_tables::DeletedTableCommand;
 pub use recover::Recover;
 pub use regions::RegionCommand;
 pub use sidecar::{Endpoint, Sidecar};

@@ -7,6 +7,7 @@ mod access_key;
 mod archive;
 mod cluster_restore;
 mod contents;
+mod deleted_tables;
 mod drain;
 mod error;
 mod find;
@@ -107,6 +108,7 @@ impl Console {
                 let tables = self.client.tables().await?;
                 self.show(&tables, || show::tables(&tables.tables));
             }
+            AdminCommand::DeletedTable(command) => self.deleted_table(command).await?,
             AdminCommand::Partitions => {
                 let (partitions, nodes) =
                     (self.client.partitions().await?, self.client.nodes().await?);

@@ -41,7 +41,7 @@ pub use engine::{Engine, Entries, FileSpan, Ingestion, KEYSPACES, Pressure, Read
 pub use error::{Error, Result};
 pub use item::{ItemFlags, ItemHeader, StoredItem};
 pub use memory::MemoryEngine;
-pub use own::own_entries;
+pub use own::{own_entries, own_items};
 pub use pass::Pass;
 pub use record::Malformed;
 pub use state::{ConfState, IndexTotals, PartitionState};

@@ -25,6 +25,29 @@ pub fn own_entries<'a>(
     let all = (partition == PartitionId::CATALOG)
         .then(|| view.scan(tablet, Bound::Included(from), Bound::Unbounded));
     let stretches = if all.is_some() { Vec::new() } else { stretches(partition, range) };
+    all.into_iter().flatten().chain(entries_in(view, tablet, (stretches, range), from))
+}
+
+/// Those of them that are items, or follow from items.
+pub fn own_items<'a>(
+    view: &'a dyn ReadView,
+    tablet: TabletId,
+    (partition, range): (PartitionId, &KeyRange),
+    from: &[u8],
+) -> impl Iterator<Item = Result<(Bytes, Value)>> + 'a + use<'a> {
+    use KeyKind::{CollectionSize, ExpiryEntry, Item, LocalIndexEntry, Tombstone};
+    let kinds = [Item, LocalIndexEntry, CollectionSize, ExpiryEntry, Tombstone].map(|it| it as u8);
+    let mut stretches = stretches(partition, range);
+    stretches.retain(|(start, _)| start.first().is_some_and(|kind| kinds.contains(kind)));
+    entries_in(view, tablet, (stretches, range), from)
+}
+
+fn entries_in<'a>(
+    view: &'a dyn ReadView,
+    tablet: TabletId,
+    (stretches, range): (Vec<Stretch>, &KeyRange),
+    from: &[u8],
+) -> impl Iterator<Item = Result<(Bytes, Value)>> + 'a + use<'a> {
     let from = from.to_vec();
     let parts = stretches.into_iter().flat_map(move |(start, end)| {
         view.scan(tablet, Bound::Included(&*start.max(from.clone())), Bound::Excluded(&end))
@@ -40,8 +63,7 @@ pub fn own_entries<'a>(
         }
         Some(_) | None => true,
     };
-    let parts = parts.filter(move |entry| entry.as_ref().map_or(true, |(key, _)| is_own(key)));
-    all.into_iter().flatten().chain(parts)
+    parts.filter(move |entry| entry.as_ref().map_or(true, |(key, _)| is_own(key)))
 }
 
 fn stretches(partition: PartitionId, range: &KeyRange) -> Vec<Stretch> {
@@ -119,5 +141,7 @@ mod tests {
         let fourth = &keys(right, 0xa0)[3];
         let from_there = own_entries(&*view, tablet, (right, &high), fourth);
         assert_eq!(from_there.count(), 7);
+        let items = own_items(&*view, tablet, (left, &low), &[]).map(|it| it.unwrap().0.to_vec());
+        assert_eq!(items.collect::<Vec<_>>(), [1, 3, 4, 6].map(|at| keys(left, 0x20).remove(at)));
     }
 }

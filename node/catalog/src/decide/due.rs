@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 
-use stator_model::{NodeId, TableStatus, UnixMillis};
+use stator_model::{NodeId, UnixMillis};
 
 use crate::placement::{Candidate, Placement, best, crowd};
 use crate::{
@@ -52,14 +52,14 @@ impl Catalog {
     /// all of it in this order, and ask again when the catalog has changed. Nothing is due once all is as well as
     /// these nodes allow.
     pub fn due(&self, limits: ChangeLimits) -> Vec<Command> {
-        if self.meta().is_none_or(|meta| meta.level < FeatureLevel::NODES) {
+        if !self.has_level(FeatureLevel::NODES) {
             return Vec::new();
         }
         let mut planner = Planner::new(self, limits);
         let mut due: Vec<_> = self.vote_due().into_iter().collect();
         let serving = self.partitions().filter(|partition| {
             let table = self.table(&partition.table);
-            partition.ready && table.is_some_and(|table| table.status != TableStatus::Deleting)
+            partition.ready && table.is_some_and(|table| table.is_maintained())
         });
         let (changing, still): (Vec<_>, Vec<_>) =
             serving.partition(|partition| partition.is_changing());

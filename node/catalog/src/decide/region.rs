@@ -69,6 +69,7 @@ impl Catalog {
         let phase = to.here().phase;
         to.detach_if_alone(id);
         let mut updated = with_stream(table, to.is_global(), now)?;
+        self.label_apart(&mut updated);
         if from.is_none_or(|from| !from.evaluates_like(&to)) {
             updated.version = table.version.next();
         }

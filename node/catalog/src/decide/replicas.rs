@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use stator_model::{NodeId, ReplicaId, TableStatus, planted};
+use stator_model::{NodeId, ReplicaId, planted};
 
 use crate::{
     Catalog, Change, Decision, NodeState, Outcome, PartitionDescription, REPLICAS, Refusal,
@@ -22,7 +22,7 @@ impl Catalog {
             return Err(Refusal::Replicas(stale));
         }
         let decided = match command {
-            ReplicaCommand::Change { .. } if table.status == TableStatus::Deleting => {
+            ReplicaCommand::Change { .. } if !table.is_maintained() => {
                 Err(ReplicaRefusal::Deleting { partition: id })
             }
             ReplicaCommand::Change { add, remove, .. } => {

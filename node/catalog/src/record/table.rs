@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use stator_model::{
-    DescriptionVersion, HashSecret, KeySchema, Stream, TableDescription, TableId, TableOwner,
-    TableStatus, TimeToLive, UnixMillis,
+    DescriptionVersion, HashSecret, KeySchema, Remains, Stream, TableDescription, TableId,
+    TableOwner, TableStatus, TimeToLive, UnixMillis,
 };
 
 use super::{array, open, parse, seal};
@@ -77,6 +77,16 @@ struct Table {
     /// From [`FeatureLevel::VERIFIED_BACKUPS`] on.
     #[prost(message, optional, tag = "20")]
     restored: Option<archive::Restore>,
+    /// From [`FeatureLevel::STREAMS_OF_DELETED_TABLES`] on.
+    #[prost(message, optional, tag = "21")]
+    remains: Option<Deleted>,
+}
+
+#[derive(Clone, Copy, PartialEq, prost::Message)]
+struct Deleted {
+    /// Absent: it is purged.
+    #[prost(uint64, optional, tag = "1")]
+    at: Option<u64>,
 }
 
 /// The record of a table in a cluster at this level.
@@ -124,6 +134,7 @@ fn message(table: &TableDescription) -> Table {
         loading: table.loading.as_ref().map(Into::into),
         restored: table.restored.as_deref().map(Into::into),
         replication: table.replication.as_deref().map(Into::into),
+        remains: table.remains.map(|_| Deleted { at: table.deleted().map(|at| at.0) }),
         owner: match &table.owner {
             TableOwner::Api => None,
             TableOwner::Object(object) => Some(parts::Owner { object: Some(object.clone()) }),
@@ -148,6 +159,10 @@ fn table(id: TableId, message: Table) -> Result<TableDescription, Error> {
         4 => TableStatus::Updating,
         _ => return Err(invalid("status")),
     };
+    if message.remains.is_some() && status != TableStatus::Deleting {
+        return Err(invalid("remains"));
+    }
+    let remains = |it: Deleted| it.at.map(UnixMillis).map_or(Remains::Purged, Remains::Streams);
     let partition = message.partition_key.and_then(parts::KeyAttribute::attribute);
     let partition = partition.ok_or(invalid("partition key"))?;
     let settings = settings::settings(message.settings.unwrap_or_default());
@@ -178,6 +193,7 @@ fn table(id: TableId, message: Table) -> Result<TableDescription, Error> {
         loading: message.loading.map(|it| it.loading().ok_or(invalid("restore"))).transpose()?,
         restored: restored.transpose()?.map(Arc::new),
         replication: replication.transpose()?.map(Arc::new),
+        remains: message.remains.map(remains),
         billing: parts::billing(message.provisioned),
         owner: match message.owner {
             None => TableOwner::Api,

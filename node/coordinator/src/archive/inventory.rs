@@ -41,7 +41,7 @@ struct Table {
 pub(super) fn is_wanted(picture: &Published) -> bool {
     let catalog = &picture.catalog;
     leads(picture, PartitionId::CATALOG)
-        && catalog.meta().is_some_and(|meta| meta.level >= FeatureLevel::VERIFIED_BACKUPS)
+        && catalog.has_level(FeatureLevel::VERIFIED_BACKUPS)
         && (catalog.backups().next().is_some() || catalog.tables().any(|it| it.archiving.is_some()))
 }
 

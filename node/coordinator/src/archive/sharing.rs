@@ -41,7 +41,7 @@ struct Batch {
 
 /// Whether all nodes can read shared packs.
 pub(super) fn is_enabled(picture: &Published) -> bool {
-    picture.catalog.meta().is_some_and(|meta| meta.level >= FeatureLevel::SHARED_PACKS)
+    picture.catalog.has_level(FeatureLevel::SHARED_PACKS)
 }
 
 /// The first multiple of `every` after a moment.

@@ -19,6 +19,8 @@ pub enum Order {
     DeclareTable(String, Box<DeclareTable>),
     /// An object lets the table of this name go.
     ReleaseTable(String, ReleaseTable),
+    /// The streams of the deleted table with this id are to end now.
+    PurgeTable(String),
     /// The table of this name, or an index of it, is to have other units.
     ScaleTable(String, ScaleUnits),
     /// The access key of this id is to be accepted.
@@ -49,6 +51,7 @@ impl fmt::Display for Order {
             Self::DeclareTable(name, table) => {
                 write!(f, "table {name:?} is to be as {:?} says", table.object)
             }
+            Self::PurgeTable(id) => write!(f, "deleted table {id:?} is to be purged"),
             Self::ReleaseTable(name, release) => write!(f, "table {name:?}: {release:?}"),
             Self::ScaleTable(name, units) => write!(f, "table {name:?}: {units:?}"),
             Self::PutAccessKey(id, new) => {
@@ -115,6 +118,7 @@ mod tests {
         let table: DeclareTable = serde_json::from_str(declared).expect("is read");
         let new = NewAccessKey { secret: Some(SecretKey("s".to_owned())), grant: None };
         for (order, text) in [
+            (Order::PurgeTable("id".to_owned()), r#"{"purgeTable":"id"}"#),
             (
                 Order::Command(Command::Lead(Lead { partition, to })),
                 r#"{"lead":{"partition":"p1","to":"n2"}}"#,

@@ -53,9 +53,7 @@ pub fn routes(
         Some(Routes {
             cluster: cluster_id(here),
             staleness_millis: here.settings().staleness.as_millis().try_into().unwrap_or(u64::MAX),
-            staleness_covers_transactions: catalog
-                .meta()
-                .is_some_and(|it| it.level >= FeatureLevel::WHOLE_TRANSACTIONS),
+            staleness_covers_transactions: catalog.has_level(FeatureLevel::WHOLE_TRANSACTIONS),
             nodes: nodes.collect(),
             hash_secret: *table.hash_secret.as_bytes(),
             keys: (&KeyAttributes::from(&table.key_schema)).into(),

@@ -77,7 +77,7 @@ impl Subscribers {
 impl Stream {
     /// Whether policies would find in its tables what they found before.
     fn has_same_policies(&mut self, catalog: &Catalog) -> bool {
-        self.tables.retain(|id, _| catalog.table(id).is_some());
+        self.tables.retain(|id, _| catalog.named_table(id).is_some());
         self.tables.values().all(|then| {
             let now = catalog.table(&then.id).unwrap_or(then);
             Arc::ptr_eq(then, now)

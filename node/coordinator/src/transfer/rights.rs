@@ -85,7 +85,7 @@ impl<'a, E: Environment> Rights<'a, E> {
         let job = self
             .look(|catalog| catalog.job(export.job?).filter(|it| it.export().is_some()).cloned());
         if let Some(job) = job {
-            let now = self.look(|catalog| catalog.table(&job.table.id).cloned());
+            let now = self.look(|catalog| catalog.named_table(&job.table.id).cloned());
             return self.check_scan(
                 &job.table.name,
                 Some(now.as_ref().unwrap_or(&job.table)),

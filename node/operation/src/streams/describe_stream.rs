@@ -173,6 +173,7 @@ impl DescribeStream {
     pub(crate) fn reply(mut self) -> Output {
         let input = &self.input;
         self.shards.sort_by_key(|(id, _)| *id);
+        let is_open = self.shards.iter().any(|(_, shard)| shard.last.is_none());
         let is_wanted = |shard: &Described| {
             input.start.as_ref().is_none_or(|start| shard.id > *start)
                 && (input.parent.is_none() || shard.parent == input.parent)
@@ -188,6 +189,7 @@ impl DescribeStream {
             stream: self.stream,
             shards,
             has_more,
+            is_open,
         }
     }
 }
@@ -209,6 +211,8 @@ pub struct Output {
     stream: Stream,
     shards: Vec<Described>,
     has_more: bool,
+    /// Whether a shard has not ended, on any page.
+    is_open: bool,
 }
 
 impl Output {
@@ -219,6 +223,7 @@ impl Output {
             (None, true) => "ENABLING",
             (None, false) => "ENABLED",
             (Some(_), true) => "DISABLING",
+            (Some(_), false) if self.is_open => "DISABLING",
             (Some(_), false) => "DISABLED",
         }
     }

@@ -1,11 +1,12 @@
 //! ListStreams: the streams that can be read, also those that are disabled ("ListStreams", API reference).
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use serde::de::MapAccess;
 use stator_catalog::Catalog;
 use stator_model::limits::{NAME_CHARS, NAME_CHARS_LEAST};
-use stator_model::{Stream, TableDescription, TableStatus, UnixMillis};
+use stator_model::{TableDescription, UnixMillis};
 use stator_protocol::{ApiError, JsonKind, JsonWriter, Scope, Shape, parse, read_members};
 
 use super::names::{StreamReference, label};
@@ -88,7 +89,7 @@ impl Input {
         now: UnixMillis,
     ) -> Output {
         let is_listed = |table: &&std::sync::Arc<TableDescription>| {
-            table.status != TableStatus::Deleting
+            catalog.shows_streams(table)
                 && self.table.as_ref().is_none_or(|name| *name == table.name)
         };
         let place = |table: &str, label: &str| (table.to_owned(), Reverse(label.to_owned()));
@@ -96,16 +97,12 @@ impl Input {
             .start
             .as_ref()
             .and_then(|start| Some(place(start.local_table(service)?, start.label())));
-        let streams = catalog.tables().filter(is_listed).flat_map(|table| {
-            let readable = move |stream: &&Stream| stream.is_readable(now);
-            table
-                .streams
-                .iter()
-                .rev()
-                .filter(readable)
-                .map(|it| place(&table.name, &label(it.enabled)))
+        let tables = catalog.tables().chain(catalog.deleted_tables()).filter(is_listed);
+        let streams = tables.flat_map(|table| {
+            table.readable_streams(now).map(|it| place(&table.name, &label(it.enabled)))
         });
-        let mut rest = streams.filter(|at| start.as_ref().is_none_or(|start| at > start));
+        let rest = streams.filter(|at| start.as_ref().is_none_or(|start| at > start));
+        let mut rest = rest.collect::<BTreeSet<_>>().into_iter();
         let page = rest.by_ref().take(self.limit).map(|(table, Reverse(label))| Listed {
             arn: format!("{}/stream/{label}", service.table_arn(&table)),
             table,

@@ -164,7 +164,7 @@ impl Describe {
                 // The exports of a deleted table are no longer found by its ARN; its import is.
                 let is_of = |job: &Job, name: &str| {
                     name == job.table.name
-                        && (!self.is_export || catalog.table(&job.table.id).is_some())
+                        && (!self.is_export || catalog.named_table(&job.table.id).is_some())
                 };
                 let jobs = catalog.jobs().rev().map(|job| &**job).filter(|job| {
                     is_of_kind(job)

@@ -14,6 +14,7 @@ use super::reports::Report;
 use super::to_compare::ToCompare;
 use super::{Core, Replica};
 use crate::apply::ApplyTask;
+use crate::clear::Clearing;
 use crate::group::{Error, Group, GroupStart, Members};
 use crate::handle::ReplicaHandle;
 use crate::machine::{Configuration, Machine};
@@ -55,7 +56,7 @@ impl Core {
         let Some(machine) = self.replicas.catalog() else { return };
         let settled = |partition: &Arc<PartitionDescription>| {
             let table = machine.catalog().table(&partition.table);
-            partition.ready && table.is_none_or(|table| partition.version >= table.version)
+            partition.ready && table.is_none_or(|table| partition.version >= table.target_version())
         };
         // What is being split off has no record yet, and the members of its parent.
         let known = |id: PartitionId| match machine.catalog().partition(id) {
@@ -245,6 +246,7 @@ impl Core {
         let mut group = Group::new(start, &state.conf_state, Arc::clone(&handle))?;
         group.learn_members(members);
         group.begin()?;
+        self.output.clear.extend(Clearing::of_items(&handle));
         self.output.apply.push(ApplyTask::Open { handle, state: Box::new(state) });
         self.replicas.insert(partition, Replica { group, machine });
         self.changed(partition);
@@ -278,6 +280,10 @@ fn configuring(
     let (id, version) = (partition.id, machine.version()?);
     if let Some(table) = table.filter(|table| table.version > version) {
         return Some(Todo::Configure(id, Configuration::of(table)));
+    }
+    // A split is made under the version of the description.
+    if table.is_some_and(|table| table.target_version() > version) && partition.split.is_none() {
+        return Some(Todo::Configure(id, Configuration::LAST));
     }
     let is_unknown = decided.is_some_and(|decided| decided.version < version);
     is_unknown.then_some(Todo::Report(id, Report::Configured(version)))

@@ -65,6 +65,10 @@ pub(crate) struct Configuration {
 }
 
 impl Configuration {
+    /// That of a deleted table: the last shard ends, and no command is taken any more.
+    pub(crate) const LAST: Self =
+        Self { version: DescriptionVersion::LAST, stream: None, floor: Timestamp::ZERO };
+
     /// What partitions of this table have to know.
     pub(crate) fn of(table: &TableDescription) -> Self {
         let floor = table.replication.as_ref().map_or(Timestamp::ZERO, |it| it.floor);
@@ -248,13 +252,11 @@ impl TableMachine {
         };
         let mut writes = WriteSet::new(leading.epoch, leading.version);
         let mut deferred = Vec::new();
-        if let Some(wanted) = self.wanted.take().filter(|wanted| wanted.version > leading.version) {
-            writes.configure(wanted.version);
-            staged.configures = true;
-            staged.totals.highest = staged.totals.highest.max(wanted.floor);
-            if wanted.stream != leading.totals.shard.map(|open| open.shard.stream) {
-                staged.begin_shard(self.partition, wanted.stream, now, &mut writes);
-            }
+        // IMPORTANT: a transaction is acknowledged before it has its records, so the last shard waits for all intents.
+        let wanted =
+            self.wanted.take_if(|it| *it != Configuration::LAST || leading.intents.is_empty());
+        if let Some(wanted) = wanted.filter(|wanted| wanted.version > leading.version) {
+            staged.configure(self.partition, wanted, now, &mut writes);
             return Some(staged.draft(writes, deferred));
         }
         self.split.take_if(|request| !leading.may_split(request));
@@ -348,6 +350,26 @@ impl Staged {
         writes.shard = self.totals.shard.map(ShardCount::from);
         writes.raise(self.totals.highest);
         Draft { writes, deferred, staged: super::Staged::Table(self) }
+    }
+
+    /// Has the partition run under another version.
+    fn configure(
+        &mut self,
+        partition: PartitionId,
+        wanted: Configuration,
+        now: UnixMillis,
+        writes: &mut WriteSet,
+    ) {
+        writes.configure(wanted.version);
+        self.configures = true;
+        self.totals.highest = self.totals.highest.max(wanted.floor);
+        if wanted.stream != self.totals.shard.map(|open| open.shard.stream) {
+            self.begin_shard(partition, wanted.stream, now, writes);
+        }
+        if wanted == Configuration::LAST {
+            (self.totals.items, self.totals.bytes) = (0, 0);
+            self.totals.local_indexes.iter_mut().for_each(|it| (it.entries, it.bytes) = (0, 0));
+        }
     }
 
     /// Has changes go to a new shard of this stream, if there is one.

@@ -11,6 +11,7 @@ mod trio;
 
 mod archive;
 mod clocks;
+mod deleted;
 mod evaluation;
 mod expiry;
 mod feeds;

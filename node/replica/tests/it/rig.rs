@@ -14,8 +14,8 @@ use stator_model::{
 };
 use stator_operation::{ItemCommand, ItemWork, Operation, Request, ServiceInfo};
 use stator_replica::{
-    Answer, Applier, ApplyTask, CatalogAnswer, CatalogRequest, ChangeLimits, Core, Event, Forming,
-    KEEP, LONGEST_ENTRY, LogTask, Now, Output, Pace, Prefetched, Published, REMEMBER,
+    Answer, Applier, ApplyTask, CatalogAnswer, CatalogRequest, ChangeLimits, Clearing, Core, Event,
+    Forming, KEEP, LONGEST_ENTRY, LogTask, Now, Output, Pace, Prefetched, Published, REMEMBER,
     ReplicaHandle, Round, SLEEP_AFTER, Start, WriteRequest, prefetch, read, read_item,
 };
 use stator_store::state::PartitionState;
@@ -35,6 +35,7 @@ pub(crate) struct Rig {
     pub(crate) apply_tasks: VecDeque<ApplyTask>,
     pub(crate) picture: Option<Published>,
     pub(crate) dropped: Vec<TabletId>,
+    pub(crate) clearings: Vec<Clearing>,
     pub(crate) now: UnixMillis,
     /// On the applier's clock.
     pub(crate) uptime: Duration,
@@ -67,6 +68,7 @@ impl Rig {
             apply_tasks: VecDeque::new(),
             picture: None,
             dropped: Vec::new(),
+            clearings: Vec::new(),
             now: UnixMillis(1_000_000),
             uptime: Duration::ZERO,
             ask_checkpoint: false,
@@ -221,7 +223,7 @@ impl Rig {
     /// Lets the core hand out what it has.
     pub(crate) fn flush(&mut self) {
         let now = Now { wall: self.now, running: self.uptime };
-        let Output { log, apply, publish, settled, drop, send, snapshots, refused, .. } =
+        let Output { log, apply, publish, settled, drop, clear, send, snapshots, refused, .. } =
             self.core.flush(now).unwrap();
         let is_silent = send.is_empty() && snapshots.is_empty() && refused.is_empty();
         assert!(is_silent, "a single node has no peers");
@@ -229,6 +231,7 @@ impl Rig {
         self.apply_tasks.extend(apply);
         self.picture = publish.or(self.picture.take());
         self.dropped.extend(drop);
+        self.clearings.extend(clear);
         settled.into_iter().for_each(|settled| settled.send());
     }
 

@@ -26,6 +26,7 @@ use crate::{audit, clock};
 
 mod access_keys;
 mod archive;
+mod deleted_tables;
 mod regions;
 
 /// The most bytes of a command.
@@ -60,6 +61,7 @@ pub(super) fn router(
         .route("/v1/items", if resets { delete(reset) } else { delete(no_reset) })
         .merge(access_keys::router())
         .merge(archive::router())
+        .merge(deleted_tables::router())
         .merge(regions::router())
         .with_state(link)
 }

@@ -53,6 +53,9 @@ pub enum AdminCommand {
     Nodes,
     /// List the tables, their owners, and to when they can be restored
     Tables,
+    /// List and purge the deleted tables whose streams can still be read
+    #[command(subcommand)]
+    DeletedTable(super::DeletedTableCommand),
     /// List the partitions of tables, and where their replicas are
     Partitions,
     /// List the slowest requests that this node has answered in ten minutes, and where their time went

@@ -147,7 +147,7 @@ impl<'a> Plan<'a> {
                 }
                 Fate::Nothing => "nothing".to_owned(),
             };
-            let table = catalog.table(&partition.table).map(|table| table.name.clone());
+            let table = catalog.table(&partition.table).map(|table| table.listed_name());
             Some([partition.id.to_string(), table.unwrap_or_default(), kept])
         });
         of_catalog.into_iter().chain(tables).collect()

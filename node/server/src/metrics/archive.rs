@@ -132,7 +132,8 @@ impl Collector for PerTable {
         }
         let is_complete = |it: &&Arc<Backup>| matches!(it.state, BackupState::Available(_));
         for backup in picture.catalog.backups().filter(is_complete) {
-            let (name, table) = ([&backup.table.name], picture.catalog.table(&backup.table.id));
+            let (name, table) =
+                ([&backup.table.name], picture.catalog.named_table(&backup.table.id));
             let has_only_backups = table.is_some_and(|it| it.settings.recovery.is_none());
             let newest = has_only_backups.then(|| newest.with_label_values(&name));
             match (&backup.damage, newest) {

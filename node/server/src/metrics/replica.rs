@@ -312,8 +312,8 @@ impl Gauges {
 /// Shows the replicas with the highest values.
 fn set_highest(gauge: &GaugeVec, picture: &Published, value: fn(&ReplicaHandle) -> f64) {
     const SHOWN: usize = 50;
-    let mut all: Vec<_> =
-        picture.held().map(|(it, table)| (value(it), it.partition(), table)).collect();
+    let held = picture.held().filter(|(_, table)| table.remains.is_none());
+    let mut all: Vec<_> = held.map(|(it, table)| (value(it), it.partition(), table)).collect();
     all.sort_by(|one, other| other.0.total_cmp(&one.0));
     gauge.reset();
     for (value, partition, table) in all.into_iter().take(SHOWN) {

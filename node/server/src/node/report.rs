@@ -232,7 +232,7 @@ fn partition(
     let table = catalog.table(&partition.table);
     api::Partition {
         id: Id(partition.id),
-        table: table.map(|table| table.name.clone()).unwrap_or_default(),
+        table: table.map(|table| table.listed_name()).unwrap_or_default(),
         start: hexadecimal(&partition.range.start),
         end: partition.range.end.as_deref().map(hexadecimal),
         epoch: partition.epoch.get(),

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use stator_catalog::Catalog;
 use stator_log::Record;
-use stator_model::{LogIndex, NodeId, PartitionId, ReplicaId, TableStatus};
+use stator_model::{LogIndex, NodeId, PartitionId, ReplicaId};
 use stator_replica::ApplyTask;
 use stator_store::state::ConfState;
 
@@ -44,7 +44,7 @@ impl Report {
     pub fn handed_to_log(&mut self, records: &[Record], catalog: &Catalog) {
         let lives_on = |partition: PartitionId| {
             let table = catalog.partition(partition).and_then(|it| catalog.table(&it.table));
-            table.is_some_and(|table| table.status != TableStatus::Deleting)
+            table.is_some_and(|table| table.is_maintained())
         };
         self.destroyed.extend(records.iter().filter_map(|record| match record {
             Record::Destroyed { group, replica } if lives_on(*group) => Some((*group, *replica)),

@@ -61,7 +61,9 @@ pub fn hold(picture: &Published) -> Verdict {
         format!("{:?} is still under way", backup.map(|it| (it.id, &it.state)))
     })?;
     picture.catalog.tables_and_indexes().try_for_each(|table| {
-        ensure(table.status == TableStatus::Active, NAME, || {
+        let is_closed = table.deleted().is_some()
+            && picture.catalog.runs_under(table.id, table.target_version());
+        ensure(table.status == TableStatus::Active || is_closed, NAME, || {
             format!("{:?} is still {}", table.name, table.status.name())
         })?;
         let partial = table.global_indexes.iter().find(|index| index.filling.is_some());

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use stator_catalog::Catalog;
-use stator_model::{TableDescription, TableStatus};
+use stator_model::TableDescription;
 
 use crate::violation::{Verdict, ensure};
 
@@ -31,7 +31,7 @@ fn covered(catalog: &Catalog, table: &TableDescription) -> Verdict {
         catalog.partitions_of(table.id).iter().map(|partition| &partition.range).collect();
     let name = &table.name;
     ensure(!ranges.is_empty(), NAME, || format!("{name} has no partition"))?;
-    let may_have_gaps = table.status == TableStatus::Deleting;
+    let may_have_gaps = !table.is_maintained();
     let mut at = Some(bytes::Bytes::new());
     for range in ranges {
         let joins = match &at {

@@ -349,3 +349,22 @@ fn the_bytes_of_a_flat_record_are_golden() {
     full.settings.encryption = Encryption::Kms { key: None };
     assert_eq!(decode(ID, &encode(&full, NEW)), Ok(full));
 }
+
+#[test]
+fn the_bytes_of_remains_are_golden() {
+    use stator_model::Remains;
+
+    let deleting = TableDescription { status: TableStatus::Deleting, ..plain() };
+    for (remains, field) in [
+        (Remains::Streams(UnixMillis(300)), &b"\xaa\x01\x03\x08\xac\x02"[..]),
+        (Remains::Purged, b"\xaa\x01\x00"),
+    ] {
+        let table = TableDescription { remains: Some(remains), ..deleting.clone() };
+        let golden = [&encode(&deleting, NEW)[..], field].concat();
+        assert_eq!(encode(&table, NEW), golden);
+        assert_eq!(decode(ID, &golden), Ok(table));
+        let not_deleted = [&encode(&plain(), NEW)[..], field].concat();
+        let invalid = Error::Field { record: RecordKind::Table, field: "remains" };
+        assert_eq!(decode(ID, &not_deleted), Err(invalid));
+    }
+}

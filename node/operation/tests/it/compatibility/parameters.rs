@@ -45,7 +45,6 @@ pub(crate) const DIFFERENCES: &[(&str, &str, &str)] = &[
         "",
         "`ItemCount` and `TableSizeBytes` are of now, not of some hours ago; `WarmThroughput` is what it would be in the service",
     ),
-    ("DescribeStream", "", "the stream of a table that is deleted goes with it, not a day later"),
     ("ExportTableToPointInTime", "S3BucketOwner", "must be the account of the cluster's ARNs"),
     (
         "ExportTableToPointInTime",
