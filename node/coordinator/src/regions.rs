@@ -16,6 +16,7 @@ mod members;
 mod merge;
 mod message;
 mod progress;
+mod protection;
 mod round;
 mod settings;
 mod ship;
@@ -26,12 +27,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use stator_catalog::FeatureLevel;
 use stator_model::{NodeId, PartitionId, RegionId, RemoteCluster, TableId};
 use stator_replica::Published;
 
 pub(crate) use self::members::{set_members, update_replicas};
 use self::message::{Answer, Asked, Inquiry, Request, open, seal};
 pub(crate) use self::progress::progress;
+pub(crate) use self::protection::check_removal;
 pub use self::state::{Backlog, Regions};
 use crate::Environment;
 use crate::elsewhere::misunderstood;
@@ -133,6 +136,11 @@ pub async fn answer_node(here: &impl Environment, from: NodeId, bytes: Bytes) ->
 /// Why not.
 pub(crate) async fn reach(here: &impl Environment, region: &str) -> Result<(), String> {
     ask(here, region, Asked::Probe(String::new()), ANSWER_TIME).await.map(drop)
+}
+
+/// Whether all nodes here can store what members say of their protection and their encryption.
+fn stores_security(here: &impl Environment) -> bool {
+    here.view(|picture| picture.catalog.has_level(FeatureLevel::STREAMS_OF_DELETED_TABLES))
 }
 
 /// Asks the cluster of a region.

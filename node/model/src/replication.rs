@@ -81,6 +81,8 @@ pub struct Link {
     pub is_refused: bool,
     /// The settings of it that the table here does not follow.
     pub differs: Option<String>,
+    /// Whether its table had deletion protection when it answered last.
+    pub is_protected: bool,
 }
 
 /// When the settings that all members share were changed last, each group for itself. The greater number is the later change.
@@ -135,6 +137,19 @@ pub enum MemberRefusal {
     /// It has none.
     #[error("region {0} has no replica")]
     NotFound(String),
+    /// Its table has deletion protection.
+    #[error("the table {table} has deletion protection in region {region}: disable that first")]
+    Protected {
+        /// The name of the table.
+        table: String,
+        /// The region.
+        region: String,
+    },
+    /// It does not answer, and had deletion protection when it did.
+    #[error(
+        "region {0} does not answer, and its replica had deletion protection: if the region is lost, detach the replica"
+    )]
+    SilentAndProtected(String),
     /// The table has had as many members as it may.
     #[error("the table has had {MEMBERS} replicas, and cannot have more")]
     TooMany,

@@ -97,10 +97,16 @@ fn of_region(refusal: &RegionRefusal) -> ApiError {
             "Update global table operation failed because one or more replicas were not part of the \
              global table. Please retry the request without these replicas: [{region}]."
         )),
+        RegionRefusal::Member(MemberRefusal::Protected { table, region }) => {
+            ApiError::validation(format!(
+                "Cannot delete table {table} in region {region} because it has deletion protection \
+                 enabled. Disable deletion protection first."
+            ))
+        }
         RegionRefusal::Member(MemberRefusal::TooMany) => {
             ApiError::limit_exceeded(format!("Subscriber limit exceeded: {refusal}"))
         }
-        RegionRefusal::Member(MemberRefusal::Exists(_))
+        RegionRefusal::Member(MemberRefusal::Exists(_) | MemberRefusal::SilentAndProtected(_))
         | RegionRefusal::TooManyRemotes
         | RegionRefusal::ClusterTaken(_) => ApiError::validation(refusal.to_string()),
     }

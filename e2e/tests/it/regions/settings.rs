@@ -5,7 +5,7 @@ use serde_json::json;
 use stator_e2e::regions::{LIMIT, REGIONS, Security, State, Table, World, items};
 use stator_e2e::wait::until_ok;
 
-use super::{enable_expiry, new_index};
+use super::{assert_has, enable_expiry, new_index};
 use crate::released::admin::ask;
 
 fn has_index(table: &TableDescription) -> bool {
@@ -84,12 +84,6 @@ async fn indexes_expiry_class_and_billing_travel_and_tags_and_protection_do_not(
     for table in [&first, &second] {
         table.until_described(|it| it.global_secondary_indexes().is_empty()).await;
     }
-
-    // A protected table is not deleted from another region.
-    second.remove(0).await;
-    world.until_members("orders", &[1, 2]).await;
-    world.until_members("orders", &[0]).await;
-    assert_eq!(first.items().await, items(&[("kept", "new")]));
     world.assert_sound();
 }
 
@@ -118,5 +112,39 @@ async fn a_table_that_has_waited_takes_the_settings_of_the_one_that_adds_it() {
     };
     second.until_described(is_standard).await;
     first.until_described(|it| has_index(it) && is_standard(it)).await;
+    world.assert_sound();
+}
+
+// Rule: replica.protected
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_protected_replica_is_not_removed_from_another_region_unless_it_is_lost() {
+    let mut world = World::start(&[1, 1], Security::Plain).await;
+    let [first, second] = world.global_table("orders").await;
+    second.put("kept", "old").await;
+    second.update(json!({"DeletionProtectionEnabled": true})).await.unwrap();
+    let region = REGIONS[1];
+    let text = format!(
+        "Cannot delete table orders in region {region} because it has deletion protection enabled. Disable deletion protection first."
+    );
+    let refusal = first.update_replica("Delete", 1).await.unwrap_err();
+    assert_has(&refusal, "ValidationException");
+    assert_has(&refusal, &text);
+    let detach = format!("replicas orders --detach {region}");
+    assert_has(&world[0].try_admin(0, &detach).await.unwrap_err(), "has deletion protection");
+    let declared = json!({"regions": REGIONS[..1], "remove": [region], "delete": true});
+    let ip = world[0].addresses()[0].ip();
+    let (status, answer) = ask(ip, "PUT /v1/tables/orders/replicas", &declared).await;
+    assert_eq!(status, "409", "{answer}");
+    world.until_members("orders", &[0, 1]).await;
+
+    // The round that brings a later setting brings the protection too.
+    second.update(json!({"OnDemandThroughput": {"MaxReadRequestUnits": 7_000}})).await.unwrap();
+    first.until_described(|it| most_reads(it) == Some(7_000)).await;
+    world.set_links(1, State::Broken);
+    assert_has(&first.update_replica("Delete", 1).await.unwrap_err(), "had deletion protection");
+    until_ok(LIMIT, async || world[0].try_admin(0, &detach).await).await;
+    world.set_links(1, State::Open);
+    world.until_members("orders", &[1]).await;
+    assert_eq!(second.items().await, items(&[("kept", "old")]));
     world.assert_sound();
 }

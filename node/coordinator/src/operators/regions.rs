@@ -18,7 +18,7 @@ use stator_model::{
 use super::archive::invalid;
 use super::{Answer, CATCH_UP_TIME, decide, decided, not_leader, refused, unavailable};
 use crate::archive::agreed;
-use crate::regions::{progress, reach, set_members, undeclared};
+use crate::regions::{check_removal, progress, reach, set_members, undeclared};
 use crate::tables::{NotMade, catch_up, leads_catalog};
 use crate::{Environment, held, leader_of};
 
@@ -82,6 +82,8 @@ async fn declare(
     if !leads_catalog(here, deadline).await {
         return Ok(not_leader(here, leader_of(here, PartitionId::CATALOG)));
     }
+    check_removals(here, &*named(here, name)?, declared).await?;
+    // A round may have changed it meanwhile.
     let table = named(here, name)?;
     let others = || declared.regions.iter().filter(|it| *it != region);
     if table.replication.is_none() && others().next().is_none() {
@@ -114,6 +116,20 @@ async fn declare(
         Err(NotMade::NotLeader(leader)) => Ok(not_leader(here, leader)),
         Err(NotMade::Unknown | NotMade::Refused(_)) => Ok(Answer::Unknown),
     }
+}
+
+/// Whether no replica that is to leave is protected.
+async fn check_removals(
+    here: &impl Environment,
+    table: &TableDescription,
+    declared: &DeclareReplicas,
+) -> Result<(), Failure> {
+    let mut checks = Vec::new();
+    for region in &declared.remove {
+        checks.push(check_removal(here, table, region, declared.delete));
+    }
+    let checked: Result<(), _> = here.all(checks).await.into_iter().collect();
+    checked.map_err(|refusal| Failure::new(Reason::Conflict, refusal.to_string()))
 }
 
 /// Whether a table has no items, and gets none from elsewhere.

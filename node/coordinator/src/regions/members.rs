@@ -8,7 +8,7 @@ use stator_operation::update_table::{ReplicaUpdate, already_existed, refused};
 use stator_protocol::ApiError;
 
 use super::message::{Asked, Verdict};
-use super::{ANSWER_TIME, ask};
+use super::{ANSWER_TIME, ask, check_removal};
 use crate::tables::{NotMade, leads_catalog, propose};
 use crate::{DEADLINE, Environment, Noted, leader_of};
 
@@ -52,9 +52,13 @@ pub(crate) async fn update_replicas(
     if !leads_catalog(here, here.now() + DEADLINE).await {
         return Err(NotMade::NotLeader(leader_of(here, stator_model::PartitionId::CATALOG)));
     }
-    if let ReplicaUpdate::Create(region) = update {
-        changeable(here, name, update)?;
-        check_free(here, region, name).await?;
+    let table = changeable(here, name, update)?;
+    let of_member = |refusal| refused(&RegionRefusal::Member(refusal).into());
+    match update {
+        ReplicaUpdate::Create(region) => check_free(here, region, name).await?,
+        ReplicaUpdate::Delete(region) => {
+            check_removal(here, &table, region, true).await.map_err(of_member)?
+        }
     }
     for _ in 0..TRIES {
         let table = changeable(here, name, update)?;
@@ -64,7 +68,7 @@ pub(crate) async fn update_replicas(
             ReplicaUpdate::Create(region) => members.add(region),
             ReplicaUpdate::Delete(region) => members.remove(region, true),
         };
-        changed.map_err(|refusal| refused(&RegionRefusal::from(refusal).into()))?;
+        changed.map_err(of_member)?;
         match set_members(here, &table, members).await? {
             Err(Refusal::Region(RegionRefusal::Stale)) => {}
             decided => return Ok(decided.map_err(|refusal| refused(&refusal))?),

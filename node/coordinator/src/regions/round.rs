@@ -21,7 +21,7 @@ use stator_operation::Operation;
 
 use super::message::{Asked, Verdict};
 use super::progress::Progress;
-use super::{ANSWER_TIME, ask, exchange, progress, set_members, settings};
+use super::{ANSWER_TIME, ask, exchange, progress, set_members, settings, stores_security};
 use crate::archive::agreed;
 use crate::tables::propose;
 use crate::{Environment, Noted, replica};
@@ -30,7 +30,7 @@ use crate::{Environment, Noted, replica};
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 
 /// What a member has answered.
-enum Reply {
+pub(super) enum Reply {
     /// The record of its table.
     Table(Box<TableDescription>, Arc<Replication>),
     /// It has no such table.
@@ -196,8 +196,10 @@ impl Rounds {
         let mut members = table.global()?.clone();
         for (id, reply) in replies {
             let failure = match reply {
-                Reply::Table(_, theirs) => {
+                Reply::Table(replica, theirs) => {
                     members.learn(theirs);
+                    members.link_mut(*id)?.is_protected =
+                        replica.settings.deletion_protection && stores_security(here);
                     None
                 }
                 Reply::NoTable => {
@@ -235,7 +237,11 @@ impl Rounds {
     }
 }
 
-async fn exchange_with(here: &impl Environment, region: &str, record: bytes::Bytes) -> Reply {
+pub(super) async fn exchange_with(
+    here: &impl Environment,
+    region: &str,
+    record: bytes::Bytes,
+) -> Reply {
     let answer = match ask(here, region, Asked::Exchange(record), ANSWER_TIME).await {
         Ok(answer) => answer,
         Err(why) => return Reply::Failed(why, false),

@@ -48,6 +48,9 @@ struct Member {
     differs: Option<String>,
     #[prost(bool, tag = "9")]
     is_refused: bool,
+    /// From feature level 14 on.
+    #[prost(bool, tag = "10")]
+    is_protected: bool,
 }
 
 impl From<&model::Replication> for Replication {
@@ -68,6 +71,7 @@ impl From<&model::Replication> for Replication {
             problem: link.problem.clone(),
             differs: link.differs.clone(),
             is_refused: link.is_refused,
+            is_protected: link.is_protected,
         };
         Self {
             members: it.members().map(member).collect(),
@@ -106,8 +110,18 @@ impl Replication {
 
 impl Member {
     fn member(self) -> Option<(model::Member, Link)> {
-        let Self { region, life, table, phase, copy, has_copy, problem, differs, is_refused } =
-            self;
+        let Self {
+            region,
+            life,
+            table,
+            phase,
+            copy,
+            has_copy,
+            problem,
+            differs,
+            is_refused,
+            is_protected,
+        } = self;
         let table = table.map(|id| id.try_into().map(TableId::from_bytes)).transpose().ok()?;
         let phase = match phase {
             1 => Phase::Joining,
@@ -117,7 +131,7 @@ impl Member {
             5 => Phase::Gone,
             _ => return None,
         };
-        let link = Link { copy, has_copy, problem, is_refused, differs };
+        let link = Link { copy, has_copy, problem, is_refused, differs, is_protected };
         is_region_name(&region).then_some((model::Member { region, life, table, phase }, link))
     }
 }

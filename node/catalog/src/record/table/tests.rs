@@ -368,3 +368,17 @@ fn the_bytes_of_remains_are_golden() {
         assert_eq!(decode(ID, &not_deleted), Err(invalid));
     }
 }
+
+#[test]
+fn the_bytes_of_what_members_say_of_their_security_are_golden() {
+    use stator_model::{Link, Member, Phase, Replication};
+
+    let member = Member { region: "eu".to_owned(), life: 0, table: None, phase: Phase::Active };
+    let link = Link { is_protected: true, ..Link::default() };
+    let members = Replication::with_members(vec![(member, link)]).unwrap();
+    let table = TableDescription { replication: Some(members.into()), ..plain() };
+    let field = b"\x9a\x01\x0a\x0a\x08\x0a\x02eu\x20\x02\x50\x01";
+    let golden = [&encode(&plain(), NEW)[..], field].concat();
+    assert_eq!(encode(&table, NEW), golden);
+    assert_eq!(decode(ID, &golden), Ok(table));
+}
