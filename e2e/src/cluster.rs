@@ -61,6 +61,8 @@ pub struct Home {
     pub id: String,
     /// What issues its certificates, if it has any.
     pub authority: Option<Arc<Authority>>,
+    /// Further lines of its configuration.
+    pub settings: String,
 }
 
 #[derive(Debug)]
@@ -153,7 +155,8 @@ impl Cluster {
         let member = |(at, address): (usize, &Ipv4Addr)| {
             let site = Site::of_member(|data| {
                 let tls = home.authority.as_ref().map(|_| tls(data)).unwrap_or_default();
-                let more = tls + &short_intervals("expiry: 1s, upkeep: 1s, regions: 1s");
+                let more =
+                    tls + &home.settings + &short_intervals("expiry: 1s, upkeep: 1s, regions: 1s");
                 configuration(at, &addresses, data, Some(home)) + NO_DELAY + KEEP_STREAMS + &more
             });
             if let Some(authority) = &home.authority {

@@ -50,7 +50,12 @@ pub struct World {
 impl World {
     /// Starts clusters of so many nodes, which all trust each other and accept each other's clients.
     pub async fn start(sizes: &[u8], security: Security) -> Self {
-        let world = Self::start_strangers(sizes, security).await;
+        Self::start_configured(sizes, security, &[]).await
+    }
+
+    /// The same, with further lines in the configurations of the first clusters.
+    pub async fn start_configured(sizes: &[u8], security: Security, settings: &[&str]) -> Self {
+        let world = Self::launch(sizes, security, settings).await;
         for &(from, to) in world.links.keys() {
             world.trust(from, to).await;
         }
@@ -62,11 +67,16 @@ impl World {
 
     /// Starts clusters of so many nodes, which know nothing of each other. The first has the id of all other clusters of tests.
     pub async fn start_strangers(sizes: &[u8], security: Security) -> Self {
+        Self::launch(sizes, security, &[]).await
+    }
+
+    async fn launch(sizes: &[u8], security: Security, settings: &[&str]) -> Self {
         let start = async |at: usize| {
             let size = *sizes.get(at)?;
             let id = if at == 0 { CLUSTER.to_owned() } else { format!("a{at:031x}") };
             let authority = (security == Security::Certificates).then(Arc::default);
-            let home = Home { region: REGIONS[at], id, authority };
+            let settings = settings.get(at).copied().unwrap_or_default().to_owned();
+            let home = Home { region: REGIONS[at], id, authority, settings };
             let cluster = Cluster::start_at(&home, size).await;
             Some((home, cluster))
         };

@@ -267,7 +267,7 @@ impl Catalog {
         let expires = updated.time_to_live != table.time_to_live;
         self.check_level(expires, FeatureLevel::TIME_TO_LIVE)?;
         if travels {
-            region::note_changes(table, &mut updated, now);
+            region::note_changes(self, table, &mut updated, now);
         }
         let updated = Arc::new(updated);
         let mut changes = match made {

@@ -47,8 +47,10 @@ impl FeatureLevel {
     pub const SHARED_PACKS: Self = Self(13);
     /// New policies follow the rules of AWS, access keys may assume roles, and exports and imports have the rights of their callers.
     pub const AWS_POLICIES: Self = Self(14);
-    /// A stream outlives its table, and the members of a global table share their type of encryption.
+    /// A stream outlives its table.
     pub const STREAMS_OF_DELETED_TABLES: Self = Self(14);
+    /// The members of a global table share their type of encryption, and remember which of them are protected.
+    pub const REPLICA_SECURITY: Self = Self(14);
     /// A transaction is admitted as a whole, and followers keep the bound of staleness for its writes.
     pub const WHOLE_TRANSACTIONS: Self = Self(14);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.

@@ -140,7 +140,7 @@ pub(crate) async fn reach(here: &impl Environment, region: &str) -> Result<(), S
 
 /// Whether all nodes here can store what members say of their protection and their encryption.
 fn stores_security(here: &impl Environment) -> bool {
-    here.view(|picture| picture.catalog.has_level(FeatureLevel::STREAMS_OF_DELETED_TABLES))
+    here.view(|picture| picture.catalog.has_level(FeatureLevel::REPLICA_SECURITY))
 }
 
 /// Asks the cluster of a region.

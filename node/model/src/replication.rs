@@ -96,6 +96,8 @@ pub struct SettingsChanged {
     pub time_to_live: u64,
     /// The class.
     pub class: u64,
+    /// The type of encryption. 0 until it is changed in a global table, and below feature level 14.
+    pub encryption: u64,
 }
 
 impl SettingsChanged {
@@ -106,6 +108,7 @@ impl SettingsChanged {
         indexes: Self::BEFORE_JOINING,
         time_to_live: Self::BEFORE_JOINING,
         class: Self::BEFORE_JOINING,
+        encryption: 0,
     };
 }
 

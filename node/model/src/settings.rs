@@ -170,6 +170,11 @@ pub enum Encryption {
 }
 
 impl Encryption {
+    /// Whether its type is `KMS`.
+    pub const fn is_kms(&self) -> bool {
+        matches!(self, Self::Kms { .. })
+    }
+
     fn updated(&self, wanted: &Self) -> Result<Self, SettingsRefusal> {
         match wanted {
             Self::Default if *self == Self::Default => Err(SettingsRefusal::DefaultEncryption),

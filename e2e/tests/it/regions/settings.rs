@@ -6,6 +6,7 @@ use stator_e2e::regions::{LIMIT, REGIONS, Security, State, Table, World, items};
 use stator_e2e::wait::until_ok;
 
 use super::{assert_has, enable_expiry, new_index};
+use crate::encryption::keys;
 use crate::released::admin::ask;
 
 fn has_index(table: &TableDescription) -> bool {
@@ -146,5 +147,30 @@ async fn a_protected_replica_is_not_removed_from_another_region_unless_it_is_los
     world.set_links(1, State::Open);
     world.until_members("orders", &[1]).await;
     assert_eq!(second.items().await, items(&[("kept", "old")]));
+    world.assert_sound();
+}
+
+// Rule: replica.settings
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_type_of_encryption_travels_and_the_key_does_not() {
+    let (_keys, configuration) = keys();
+    let encrypted = &configuration[configuration.find("encryption:").unwrap()..];
+    let mut world = World::start_configured(&[1, 1, 1], Security::Plain, &[encrypted; 2]).await;
+    let [first, second, without_keys] = world.global_table("orders").await;
+    let key_id = |table: &TableDescription| {
+        Some(table.sse_description()?.kms_master_key_arn()?.split_once("key/")?.1.to_owned())
+    };
+    let kms = json!({"Enabled": true, "SSEType": "KMS", "KMSMasterKeyId": "payments"});
+    first.update(json!({"SSESpecification": kms})).await.unwrap();
+    second.until_described(|it| key_id(it).is_some_and(|id| id != "payments")).await;
+    let differs = |it: &serde_json::Value| it.to_string().contains("do not encrypt");
+    world.until_shown("orders", (2, 0), differs).await;
+    first.update(json!({"OnDemandThroughput": {"MaxReadRequestUnits": 7_000}})).await.unwrap();
+    without_keys.until_described(|it| most_reads(it) == Some(7_000) && key_id(it).is_none()).await;
+    assert_eq!(key_id(&first.describe().await).as_deref(), Some("payments"));
+
+    second.update(json!({"SSESpecification": {"Enabled": false}})).await.unwrap();
+    first.until_described(|it| key_id(it).is_none()).await;
+    world.until_shown("orders", (2, 0), |it| !differs(it)).await;
     world.assert_sound();
 }

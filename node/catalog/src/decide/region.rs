@@ -129,6 +129,7 @@ pub(super) fn leave(table: &mut TableDescription) {
 
 /// Notes which shared settings of a global table have changed now, so that the other members follow.
 pub(super) fn note_changes(
+    catalog: &Catalog,
     before: &TableDescription,
     after: &mut TableDescription,
     now: UnixMillis,
@@ -153,6 +154,9 @@ pub(super) fn note_changes(
     note(&mut changed.indexes, indexes(before) != indexes(after));
     note(&mut changed.time_to_live, before.expiry_attribute() != after.expiry_attribute());
     note(&mut changed.class, old.class != new.class);
+    if catalog.has_level(FeatureLevel::REPLICA_SECURITY) {
+        note(&mut changed.encryption, old.encryption.is_kms() != new.encryption.is_kms());
+    }
     if let Some(replication) = after.replication.as_mut().filter(|it| it.changed != changed) {
         Arc::make_mut(replication).changed = changed;
     }

@@ -30,7 +30,7 @@ impl Catalog {
         let updated = Arc::new(match command {
             ScalingCommand::Target(dimension, update) => {
                 let mut updated = with_target(table, dimension, update)?;
-                region::note_changes(table, &mut updated, now);
+                region::note_changes(self, table, &mut updated, now);
                 updated
             }
             ScalingCommand::Units { index, from, to } => {

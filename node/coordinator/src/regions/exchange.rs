@@ -14,7 +14,7 @@ use stator_model::{
 };
 
 use super::message::{Answer, Inquiry, open, seal};
-use super::{ANSWER_TIME, set_members, settings};
+use super::{ANSWER_TIME, set_members, settings, stores_security};
 use crate::tables::{catch_up, leads_catalog, propose};
 use crate::{Environment, LeaderAnswer, Question, ask_leader};
 
@@ -191,6 +191,11 @@ fn replica(
     let new = NewTable::new(source.name.clone(), definition, owner, partitions, here.secret());
     let mut joined = Replication::joining(Member { table: Some(new.id), ..member }, members);
     joined.changed = members.changed;
+    if !stores_security(here)
+        || new.definition.settings.encryption.is_kms() != source.settings.encryption.is_kms()
+    {
+        joined.changed.encryption = 0;
+    }
     NewTable { loading: Some(Loading::Replica), replication: Some(Arc::new(joined)), ..new }
 }
 

@@ -309,7 +309,12 @@ async fn follow(
     let is_later = |other: u64, own: u64| {
         other > own || is_ruled && (other == own || own <= SettingsChanged::BEFORE_JOINING)
     };
+    let shares_encryption = stores_security(here);
+    let encryption = settings::encryption_to_follow(&table, theirs).filter(|_| shares_encryption);
+    // A cluster without keys follows all else.
+    let lacks_key = encryption.as_ref().and_then(|it| here.service().keys.check(it).err());
     let mut update = settings::to_follow(&table, theirs, is_later);
+    update.settings.encryption = encryption.filter(|_| lacks_key.is_none());
     let mut differs = (is_ruled && !update.is_empty()).then(|| update.to_string());
     if !is_ruled && !update.is_empty() && !update.has_to_wait(&table) {
         let (name, claim) = (table.name.clone(), Claim::Region);
@@ -322,9 +327,9 @@ async fn follow(
         update = settings::to_follow(&table, theirs, is_later);
     }
     let mut members = table.global()?.clone();
-    members.link_mut(id)?.differs = differs;
+    members.link_mut(id)?.differs = differs.or(lacks_key);
     if update.is_empty() {
-        members.changed = settings::followed(members.changed, theirs);
+        members.changed = settings::followed(&table, theirs, shares_encryption);
     }
     set_members(here, &table, members).await.ok()?.ok()
 }

@@ -55,14 +55,41 @@ pub(super) fn to_follow(
     wanted.update_of(ours).unwrap_or_default()
 }
 
-/// When a table that has followed another member was changed.
-pub(super) fn followed(own: SettingsChanged, theirs: &TableDescription) -> SettingsChanged {
-    let other = changed(theirs);
+/// The encryption by which a table follows another member, if it has to. Members share its type, and each has its own key.
+///
+/// Of two that have noted no change, that with `KMS` is followed. So a member of an earlier release, which notes none, never takes a key
+/// from a table.
+pub(super) fn encryption_to_follow(
+    ours: &TableDescription,
+    theirs: &TableDescription,
+) -> Option<Encryption> {
+    let rank =
+        |table: &TableDescription| (changed(table).encryption, table.settings.encryption.is_kms());
+    let wanted = match theirs.settings.encryption {
+        Encryption::Kms { .. } => Encryption::Kms { key: None },
+        Encryption::Default => Encryption::Default,
+    };
+    (!is_encrypted_alike(ours, theirs) && rank(theirs) > rank(ours)).then_some(wanted)
+}
+
+const fn is_encrypted_alike(ours: &TableDescription, theirs: &TableDescription) -> bool {
+    ours.settings.encryption.is_kms() == theirs.settings.encryption.is_kms()
+}
+
+/// When a table that has followed another member was changed. The time of its encryption stays unless it `shares_encryption`.
+pub(super) fn followed(
+    ours: &TableDescription,
+    theirs: &TableDescription,
+    shares_encryption: bool,
+) -> SettingsChanged {
+    let (own, other) = (changed(ours), changed(theirs));
+    let has_followed = shares_encryption && is_encrypted_alike(ours, theirs);
     SettingsChanged {
         billing: own.billing.max(other.billing),
         indexes: own.indexes.max(other.indexes),
         time_to_live: own.time_to_live.max(other.time_to_live),
         class: own.class.max(other.class),
+        encryption: own.encryption.max(if has_followed { other.encryption } else { 0 }),
     }
 }
 

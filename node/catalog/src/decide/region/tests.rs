@@ -182,3 +182,12 @@ fn a_cluster_is_that_of_one_region() {
     assert_eq!(put("c", ClusterId([0xee; 16])), taken("that of region b"));
     assert_eq!(put("c", own), taken("this one"));
 }
+
+#[test]
+fn below_its_level_a_change_of_encryption_is_not_noted() {
+    let mut rig = Rig::global(Phase::Active);
+    let mut update = TableUpdate::default();
+    update.settings.encryption = Some(stator_model::Encryption::Kms { key: None });
+    rig.update(Claim::Client, update).unwrap();
+    assert_eq!(rig.members().changed.encryption, 0);
+}

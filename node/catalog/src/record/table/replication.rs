@@ -25,6 +25,9 @@ pub(super) struct Replication {
     time_to_live_changed: u64,
     #[prost(fixed64, tag = "10")]
     class_changed: u64,
+    /// From feature level 14 on.
+    #[prost(fixed64, tag = "11")]
+    encryption_changed: u64,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -84,6 +87,7 @@ impl From<&model::Replication> for Replication {
             indexes_changed: it.changed.indexes,
             time_to_live_changed: it.changed.time_to_live,
             class_changed: it.changed.class,
+            encryption_changed: it.changed.encryption,
         }
     }
 }
@@ -103,6 +107,7 @@ impl Replication {
             indexes: self.indexes_changed,
             time_to_live: self.time_to_live_changed,
             class: self.class_changed,
+            encryption: self.encryption_changed,
         };
         Some(it)
     }

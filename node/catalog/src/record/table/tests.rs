@@ -375,9 +375,10 @@ fn the_bytes_of_what_members_say_of_their_security_are_golden() {
 
     let member = Member { region: "eu".to_owned(), life: 0, table: None, phase: Phase::Active };
     let link = Link { is_protected: true, ..Link::default() };
-    let members = Replication::with_members(vec![(member, link)]).unwrap();
+    let mut members = Replication::with_members(vec![(member, link)]).unwrap();
+    members.changed.encryption = 7;
     let table = TableDescription { replication: Some(members.into()), ..plain() };
-    let field = b"\x9a\x01\x0a\x0a\x08\x0a\x02eu\x20\x02\x50\x01";
+    let field = b"\x9a\x01\x13\x0a\x08\x0a\x02eu\x20\x02\x50\x01\x59\x07\0\0\0\0\0\0\0";
     let golden = [&encode(&plain(), NEW)[..], field].concat();
     assert_eq!(encode(&table, NEW), golden);
     assert_eq!(decode(ID, &golden), Ok(table));
