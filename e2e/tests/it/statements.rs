@@ -85,7 +85,7 @@ async fn pages_go_over_several_partitions_and_on_from_any_node() {
     cluster.assert_sound();
 }
 
-// Rule: statement.insert, statement.update, statement.delete, statement.batch-errors, statement.capacity
+// Rule: statement.insert, statement.update, statement.delete, statement.batch-errors, statement.capacity, statement.nesting
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_node_writes_and_refuses_alike_and_statements_take_units() {
     let mut cluster = Cluster::start(3).await;
@@ -105,7 +105,17 @@ async fn every_node_writes_and_refuses_alike_and_statements_take_units() {
         assert_eq!(updated.items(), [HashMap::from([("plays".to_owned(), number(2))])]);
         let again = run(update).send().await.unwrap_err().into_service_error();
         assert!(again.is_conditional_check_failed_exception(), "{again}");
-        let deleted = run("DELETE FROM songs WHERE pk = ? AND sk = 0 RETURNING ALL OLD *");
+        let deepest = format!(
+            "{}plays = 2{}{}",
+            "(".repeat(1000),
+            " AND sk < 1) OR n = 0)".repeat(148),
+            ")".repeat(704)
+        );
+        let select = run(&format!("SELECT * FROM songs WHERE pk = ? AND NOT NOT {deepest}"));
+        assert_eq!(select.consistent_read(true).send().await.unwrap().items().len(), 1);
+        let deleted = run(&format!(
+            "DELETE FROM songs WHERE pk = ? AND sk = 0 AND n <> 0 AND (n = 0 OR {deepest}) RETURNING ALL OLD *"
+        ));
         assert_eq!(key(&deleted.send().await.unwrap().items()[0]), (pk, 0));
     }
 

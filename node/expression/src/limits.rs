@@ -18,8 +18,8 @@ pub const NAME_BYTES: usize = stator_model::limits::ATTRIBUTE_NAME_BYTES;
 
 /// Characters of a PartiQL statement.
 pub const STATEMENT_CHARS: usize = 8_192;
-/// Brackets, functions and operators of a statement that lie inside each other. The service names no such limit; this one keeps
-/// the stack small, and conditions within what other nodes accept.
+/// Lists, maps and functions of a statement that lie inside each other. The service names no such limit; this one keeps the stack
+/// small. [`OPERATORS`] more levels of operators may lie around them.
 pub const STATEMENT_LEVELS: usize = 64;
 /// Partition keys that one SELECT names.
 pub const SELECTED_PARTITIONS: usize = 50;

@@ -14,6 +14,7 @@ mod condition;
 mod error;
 mod grammar;
 mod keywords;
+mod operators;
 mod reach;
 mod term;
 mod token;
@@ -187,7 +188,7 @@ impl Binder {
         Ok(match clauses {
             Clauses::Select { columns, condition, order, is_check } => {
                 let projection = columns.as_deref().map(projection).transpose()?;
-                let condition = self.where_clause(condition.as_ref())?;
+                let condition = self.where_clause(condition.as_ref(), limits::OPERATORS)?;
                 let order = order.iter().map(order_by).collect::<Result<Vec<_>, _>>()?;
                 match (is_check, &condition) {
                     (true, _) => Verb::Exists(condition),
@@ -200,11 +201,12 @@ impl Binder {
             Clauses::Insert(item) => Verb::Insert(self.item(&item)?),
             Clauses::Update { changes, condition, returning } => Verb::Update {
                 update: self.update(&changes)?,
-                condition: self.where_clause(condition.as_ref())?,
+                condition: self.where_clause(condition.as_ref(), limits::OPERATORS)?,
                 returning,
             },
             Clauses::Delete { condition, returning } => {
-                let condition = self.where_clause(condition.as_ref())?;
+                // Its command has one more level: "there is no item, or".
+                let condition = self.where_clause(condition.as_ref(), limits::OPERATORS - 1)?;
                 if let Some(other) = returning.filter(|it| *it != Returning::AllOld) {
                     return Err(StatementError::DeleteReturning(other.words()));
                 }
@@ -216,8 +218,9 @@ impl Binder {
     fn where_clause(
         &mut self,
         term: Option<&Term<'_>>,
+        levels: usize,
     ) -> Result<Option<Condition>, StatementError> {
-        term.map(|term| self.condition(term)).transpose()
+        term.map(|term| self.condition(term, levels)).transpose()
     }
 }
 

@@ -12,16 +12,26 @@ use crate::function::Function;
 use crate::{Comparator, Condition, Fault, Operand, limits};
 
 impl Binder {
-    pub(super) fn condition(&mut self, term: &Term<'_>) -> Result<Condition, StatementError> {
+    /// A condition of at most so many levels. Other nodes take none of more than [`limits::OPERATORS`].
+    pub(super) fn condition(
+        &mut self,
+        term: &Term<'_>,
+        levels: usize,
+    ) -> Result<Condition, StatementError> {
+        let below = levels.checked_sub(1).ok_or(StatementError::TooDeep)?;
         match (&term.form, term.parts.as_slice()) {
-            (Form::Operator("and"), parts) => self.conditions(parts).map(Condition::And),
-            (Form::Operator("or"), parts) => self.conditions(parts).map(Condition::Or),
-            (Form::Operator("not"), [part]) => self.condition(part).map(not),
+            (Form::Operator("and"), parts) => self.conditions(parts, below).map(Condition::And),
+            (Form::Operator("or"), parts) => self.conditions(parts, below).map(Condition::Or),
+            (Form::Operator("not"), [part]) => self.condition(part, below).map(not),
             (Form::Operator("between"), parts) => self.predicate(Operator::Between, parts),
             (Form::Operator("in"), [value, options]) => self.one_of(value, options),
             (Form::Operator(symbol), parts) => {
                 let comparator = comparator(symbol);
-                self.compare(comparator.ok_or(StatementError::ConditionOperator(symbol))?, parts)
+                self.compare(
+                    comparator.ok_or(StatementError::ConditionOperator(symbol))?,
+                    parts,
+                    below,
+                )
             }
             (Form::Is(name), [value]) => self.is(value, name),
             (Form::Call(name), parts) => {
@@ -35,8 +45,16 @@ impl Binder {
         }
     }
 
-    fn conditions(&mut self, terms: &[Term<'_>]) -> Result<Vec<Condition>, StatementError> {
-        terms.iter().map(|term| self.condition(term)).collect()
+    fn conditions(
+        &mut self,
+        terms: &[Term<'_>],
+        levels: usize,
+    ) -> Result<Vec<Condition>, StatementError> {
+        let mut conditions = Vec::with_capacity(terms.len());
+        for term in terms {
+            conditions.push(self.condition(term, levels)?);
+        }
+        Ok(conditions)
     }
 
     fn predicate<'t>(
@@ -53,6 +71,7 @@ impl Binder {
         &mut self,
         comparator: Comparator,
         parts: &[Term<'_>],
+        levels: usize,
     ) -> Result<Condition, StatementError> {
         let is_equality = matches!(comparator, Comparator::Equal | Comparator::NotEqual);
         let (condition, flag) = match parts {
@@ -60,7 +79,7 @@ impl Binder {
             [left, right] if is_equality && right.is_condition() => (right, left),
             _ => return self.predicate(Operator::Compare(comparator), parts),
         };
-        let condition = self.condition(condition)?;
+        let condition = self.condition(condition, levels)?;
         let AttributeValue::Bool(flag) = self.value(flag)? else {
             return Err(StatementError::NoCondition(flag.at));
         };

@@ -27,7 +27,12 @@ pub enum StatementError {
     Syntax(&'static str),
     #[error("The statement is longer than {} characters", limits::STATEMENT_CHARS)]
     TooLong,
-    #[error("The statement is nested more than {} levels deep", limits::STATEMENT_LEVELS)]
+    #[error(
+        "The statement is nested too deeply: it may have {} levels of operators, and {} of lists, maps \
+         and functions",
+        limits::OPERATORS,
+        limits::STATEMENT_LEVELS
+    )]
     TooDeep,
     #[error("Unsupported operation: {0}")]
     Operation(&'static str),

@@ -1,17 +1,14 @@
 //! Terms: conditions, values and paths as they are written. One grammar reads them all, as in the service, so that an error of
 //! syntax anywhere comes before an error of meaning.
-//!
-//! ```text
-//! loosest  OR  │  AND  │  NOT  │  = <> < <= > >= IS IN BETWEEN LIKE  │  + - ||  │  * / %  │  a sign  tightest
-//! ```
 
+use super::operators::LEVELS;
 use super::token::{Cursor, Token};
 use super::{Position, StatementError};
 use crate::{Fault, Path, PathElement, limits};
 
 use StatementError::Syntax;
 
-/// A node of the tree, which is walked by recursion. [`limits::STATEMENT_LEVELS`] bounds its height.
+/// A node of the tree, which is walked by recursion. [`Term::new`] bounds its height.
 #[derive(Debug)]
 pub(super) struct Term<'a> {
     /// Its first token.
@@ -47,149 +44,11 @@ pub(super) enum Form<'a> {
     Is(&'static str),
 }
 
-/// The operators of each level, the loosest first. NOT stands before its operand.
-const LEVELS: [&[&str]; 6] = [
-    &["or"],
-    &["and"],
-    &[],
-    &["=", "<>", "!=", "<", "<=", ">", ">=", "is", "in", "between", "like"],
-    &["+", "-", "||"],
-    &["*", "/", "%"],
-];
-const NOT_LEVEL: usize = 2;
-
-/// What may stand behind IS.
-const TYPES: [&str; 36] = [
-    "missing",
-    "null",
-    "bool",
-    "boolean",
-    "blob",
-    "string",
-    "numeric",
-    "struct",
-    "tuple",
-    "list",
-    "any",
-    "bag",
-    "bigint",
-    "char",
-    "character",
-    "clob",
-    "date",
-    "dec",
-    "decimal",
-    "double",
-    "float",
-    "int",
-    "int2",
-    "int4",
-    "int8",
-    "integer",
-    "integer2",
-    "integer4",
-    "integer8",
-    "real",
-    "sexp",
-    "smallint",
-    "symbol",
-    "time",
-    "timestamp",
-    "varchar",
-];
-
-type Read<'a> = Result<Term<'a>, StatementError>;
+pub(super) type Read<'a> = Result<Term<'a>, StatementError>;
 
 impl<'a> Cursor<'a> {
-    pub(super) fn term(&mut self) -> Read<'a> {
-        self.term_from(0)
-    }
-
-    /// A term whose operators are of this level or tighter.
-    fn term_from(&mut self, least: usize) -> Read<'a> {
-        let at = self.position();
-        let mut term = if least <= NOT_LEVEL && self.eat("not") {
-            Term::new(at, Form::Operator("not"), vec![self.deeper(|it| it.term_from(NOT_LEVEL))?])?
-        } else {
-            self.signed()?
-        };
-        while let Some(level) = self.level().filter(|level| *level >= least) {
-            term = self.deeper(|it| it.operator(term, level))?;
-        }
-        Ok(term)
-    }
-
-    /// The level of the operator that comes next, if one does that stands behind an operand.
-    fn level(&self) -> Option<usize> {
-        let operator = match (self.fixed(), self.ahead(1)) {
-            ("not", Token::Fixed(negated @ ("in" | "between" | "like"))) => *negated,
-            (operator, _) => operator,
-        };
-        LEVELS.iter().position(|operators| operators.contains(&operator))
-    }
-
-    /// Applies that operator to what was read. A row of ANDs, or of ORs, is one term.
-    fn operator(&mut self, left: Term<'a>, level: usize) -> Read<'a> {
-        let (at, mut is_negated) = (left.at, self.eat("not"));
-        let operator = self.fixed();
-        self.take();
-        let (mut form, mut parts) = (Form::Operator(operator), vec![left]);
-        match operator {
-            "is" => {
-                is_negated = self.eat("not");
-                form = Form::Is(self.type_name()?);
-            }
-            "between" => {
-                parts.push(self.right_side(level + 1)?);
-                self.expect("and", "Expected AND keyword")?;
-                if self.is_at_end() {
-                    return Err(Syntax("Expected expression after AND"));
-                }
-                parts.push(self.right_side(level + 1)?);
-            }
-            _ => parts.push(self.right_side(level + 1)?),
-        }
-        while matches!(operator, "and" | "or") && self.eat(operator) {
-            parts.push(self.right_side(level + 1)?);
-        }
-        let whole = Term::new(at, form, parts)?;
-        if is_negated { Term::new(at, Form::Operator("not"), vec![whole]) } else { Ok(whole) }
-    }
-
-    fn right_side(&mut self, level: usize) -> Read<'a> {
-        if self.is_at_end() {
-            return Err(Syntax("Missing right-hand side expression of infix operator"));
-        }
-        self.term_from(level)
-    }
-
-    fn type_name(&mut self) -> Result<&'static str, StatementError> {
-        let name = self.fixed();
-        self.take();
-        if !TYPES.contains(&name) || (name == "double" && !self.eat("precision")) {
-            return Err(Syntax("Expected type name"));
-        }
-        if name == "character" {
-            self.eat("varying");
-        }
-        Ok(name)
-    }
-
-    /// A sign before a number belongs to the number.
-    fn signed(&mut self) -> Read<'a> {
-        let (at, sign) = (self.position(), self.fixed());
-        if !self.eat("-") && !self.eat("+") {
-            return self.primary();
-        }
-        let mut term = self.deeper(Self::signed)?;
-        let Form::Number { is_negative, .. } = &mut term.form else {
-            return Term::new(at, Form::Operator(sign), vec![term]);
-        };
-        *is_negative ^= sign == "-";
-        Ok(term)
-    }
-
-    fn primary(&mut self) -> Read<'a> {
+    /// A term without operators or parentheses around it.
+    pub(super) fn primary(&mut self) -> Read<'a> {
         let at = self.position();
         let token = self.take();
         let is_call = self.fixed() == "(";
@@ -199,15 +58,6 @@ impl<'a> Cursor<'a> {
             Token::Text(text) => (Form::Text(text), Vec::new()),
             Token::Number(digits) => (Form::Number { is_negative: false, digits }, Vec::new()),
             Token::Fixed("@") => return self.path("Unexpected term"),
-            Token::Fixed("(") => {
-                let mut parts = self.list(")", "Expected RIGHT_PAREN")?;
-                match (parts.len(), parts.pop()) {
-                    (1, Some(only)) => return Ok(only),
-                    (_, Some(last)) => parts.push(last),
-                    (_, None) => return Err(Syntax("Unexpected term")),
-                }
-                (Form::List, parts)
-            }
             Token::Fixed("[") => (Form::List, self.list("]", "Expected RIGHT_BRACKET")?),
             Token::Fixed("<<") => {
                 (Form::Bag, self.list(">>", "Expected RIGHT_DOUBLE_ANGLE_BRACKET")?)
@@ -308,12 +158,14 @@ pub(super) fn unexpected(fixed: &str) -> &'static str {
 }
 
 impl<'a> Term<'a> {
-    /// A row of operators makes the tree higher without any recursion of the parser.
-    fn new(at: Position, form: Form<'a>, parts: Vec<Self>) -> Read<'a> {
-        match parts.iter().map(|part| part.height + 1).max().unwrap_or(0) {
-            height @ ..=limits::STATEMENT_LEVELS => Ok(Self { at, form, parts, height }),
-            _ => Err(StatementError::TooDeep),
+    /// Operators and parentheses make the tree higher without any recursion of the parser.
+    pub(super) fn new(at: Position, form: Form<'a>, parts: Vec<Self>) -> Read<'a> {
+        let height = parts.iter().map(|part| part.height + 1).max().unwrap_or(0);
+        let operators = if matches!(form, Form::Operator(_)) { limits::OPERATORS } else { 0 };
+        if height > limits::STATEMENT_LEVELS + operators {
+            return Err(StatementError::TooDeep);
         }
+        Ok(Self { at, form, parts, height })
     }
 
     /// The path that it is. `a['b']` and `a[b]` are `a.b`.

@@ -92,7 +92,11 @@ fn a_position_counts_lines_and_characters() {
 }
 
 /// What opens a level and what closes it, around `a`.
-const NESTINGS: [(&str, &str); 13] = [
+const NESTINGS: [(&str, &str); 17] = [
+    ("(", ",1)"),
+    ("(", " AND pk=1)"),
+    ("(pk=1 OR ", ")"),
+    ("", "=false"),
     ("(", ")"),
     ("NOT ", ""),
     ("-", ""),
@@ -115,7 +119,8 @@ fn the_deepest_statements_need_little_stack() {
     let work = || {
         for (open, close) in NESTINGS {
             let most = (limits::STATEMENT_CHARS - 40) / (open.len() + close.len());
-            for levels in (0..=limits::STATEMENT_LEVELS + 1).chain([most]) {
+            let of_operators = limits::OPERATORS - 3..=limits::OPERATORS;
+            for levels in (0..=limits::STATEMENT_LEVELS + 1).chain(of_operators).chain([most]) {
                 let term = format!("{}a=1{}", open.repeat(levels), close.repeat(levels));
                 let _ = parse(&format!("UPDATE music SET a={term}"), Vec::new());
                 let deleted = parse(&format!("DELETE FROM music WHERE {term}"), Vec::new());
@@ -124,6 +129,7 @@ fn the_deepest_statements_need_little_stack() {
                 {
                     it.holds(&Item::new());
                     assert_travels(&it);
+                    reach(Some(it));
                 }
             }
         }
