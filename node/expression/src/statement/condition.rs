@@ -87,11 +87,10 @@ impl Binder {
     }
 
     fn one_of(&mut self, value: &Term<'_>, list: &Term<'_>) -> Result<Condition, StatementError> {
-        // Parentheses around one term leave no list.
         let is_list = matches!(list.form, Form::List | Form::Bag);
-        let options = if is_list { list.parts.as_slice() } else { std::slice::from_ref(list) };
+        let options = if is_list { list.parts.as_slice() } else { &[] };
         match options.len() {
-            0 => Err(StatementError::NoOptions(list.at)),
+            0 => Err(StatementError::NoOptions),
             1..=limits::IN_OPERANDS => {
                 self.predicate(Operator::In, std::iter::once(value).chain(options))
             }
@@ -100,6 +99,9 @@ impl Binder {
     }
 
     fn is(&mut self, term: &Term<'_>, name: &'static str) -> Result<Condition, StatementError> {
+        if matches!(term.form, Form::Call(_) | Form::Operator(_) | Form::Is(_)) {
+            return Err(StatementError::IsOperand);
+        }
         let type_name = match name {
             "missing" => {
                 return self.predicate(Operator::Call(Function::AttributeNotExists), [term]);

@@ -104,8 +104,18 @@ pub enum StatementError {
     UnknownFunction(String, Position),
     #[error("A condition is expected at {0}")]
     NoCondition(Position),
-    #[error("IN needs a list with at least one value at {0}")]
-    NoOptions(Position),
+    #[error(
+        "IN operator must have a left hand argument of type Variable Reference and right hand \
+         argument of type Seq with at least one member"
+    )]
+    NoOptions,
+    #[error(
+        "A list in the parentheses of IN is ambiguous at {0}. Write IN [1, 2] for its members, or \
+         IN [[1, 2]] for the list itself"
+    )]
+    ListInParentheses(Position),
+    #[error("The left hand side argument to IS must be a Variable Reference, Literal, or Path")]
+    IsOperand,
     #[error(
         "Unsupported data type for IS operator: {0}. Supported data types are [MISSING, NULL, BOOLEAN, \
          BLOB, STRING, NUMERIC, STRUCT, TUPLE, LIST] at {1}"

@@ -114,11 +114,12 @@ impl<'a> Cursor<'a> {
         source.has_alias = self.alias()? || has_alias;
         let condition = self.where_clause()?;
         let mut order = Vec::new();
-        if self.eat("order") {
+        if !is_check && self.eat("order") {
             self.expect("by", "Expected BY")?;
             order = self.separated(|it| Ok((it.term()?, !it.eat("asc") && it.eat("desc"))))?;
         }
         let clause = match self.fixed() {
+            "order" if is_check => "ORDER BY",
             "limit" => "LIMIT",
             "offset" => "OFFSET",
             "group" => "GROUP BY",

@@ -83,6 +83,8 @@ enum Kind {
     Is(&'static str),
     /// Parentheses. Around several terms they are a list.
     Group,
+    /// The parentheses behind IN, which are a list around one term too.
+    Options,
 }
 
 impl<'a> Cursor<'a> {
@@ -115,6 +117,7 @@ impl<'a> Cursor<'a> {
                     (Kind::Prefix("not"), NOT_LEVEL)
                 }
                 sign @ ("-" | "+") => (Kind::Prefix(sign), LEVELS.len()),
+                "(" if around.is_some_and(|it| it.kind == Kind::Infix("in")) => (Kind::Options, 0),
                 "(" => (Kind::Group, 0),
                 _ => return self.primary(),
             };
@@ -171,7 +174,7 @@ impl<'a> Cursor<'a> {
                 self.expect("and", "Expected AND keyword")?;
                 "Expected expression after AND"
             }
-            (Kind::Group, _) if !self.eat(")") => {
+            (Kind::Group | Kind::Options, _) if !self.eat(")") => {
                 self.expect(",", "Expected RIGHT_PAREN")?;
                 "Unexpected term"
             }
@@ -196,7 +199,10 @@ impl<'a> Open<'a> {
             (Kind::Prefix(operator) | Kind::Infix(operator), _) => Form::Operator(operator),
             (Kind::Is(name), _) => Form::Is(name),
             (Kind::Group, [_]) => return Ok(parts.remove(0)),
-            (Kind::Group, _) => Form::List,
+            (Kind::Options, [Term { form: Form::List | Form::Bag, .. }]) => {
+                return Err(StatementError::ListInParentheses(at));
+            }
+            (Kind::Group | Kind::Options, _) => Form::List,
         };
         let whole = Term::new(at, form, parts)?;
         if is_negated { Term::new(at, Form::Operator("not"), vec![whole]) } else { Ok(whole) }

@@ -127,7 +127,7 @@ fn token(text: &str) -> Option<(Option<Token<'_>>, usize)> {
     let is_of_word = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'$');
     let (token, bytes) = match text.as_bytes() {
         [b' ' | b'\t' | b'\n' | b'\r' | 0x0b | 0x0c, ..] => return Some((None, 1)),
-        [b'-', b'-', ..] => return Some((None, text.find('\n').unwrap_or(text.len()))),
+        [b'-', b'-', ..] => return Some((None, text.find(['\n', '\r']).unwrap_or(text.len()))),
         [b'/', b'*', ..] => return Some((None, text.get(2..)?.find("*/")? + 4)),
         [b'\'', ..] => quoted(text, '\'').map(|(text, bytes)| (Token::Text(text), bytes))?,
         [b'"', ..] => quoted(text, '"').map(|(name, bytes)| (Token::Name(name), bytes))?,

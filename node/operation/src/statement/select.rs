@@ -9,6 +9,7 @@ use stator_expression::statement::{Reach, Select};
 use stator_model::{AttributeMap, KeyRange, KeySchema, TableDescription};
 use stator_protocol::ApiError;
 
+pub(super) use self::ranges::check_order;
 use super::outcome::Finish;
 use super::{Options, Plan, next_token, refused};
 use crate::capacity::Charge;

@@ -11,6 +11,7 @@ use stator_protocol::{ApiError, JsonKind, Scope, Shape, parse, read_members};
 
 use super::given::{Given, check_count};
 use super::outcome::Finish;
+use super::select::check_order;
 use super::write::{ON_INDEX, action, all};
 use super::{Named, Options, Plan, Statements, Step};
 use crate::constraint::Violations;
@@ -185,6 +186,7 @@ fn get(
 ) -> Result<(get_item::Input, Finish), ApiError> {
     let Verb::Select(select) = statement.verb else { return Err(ApiError::internal()) };
     keys::must_be_scalar(&select.nested_attributes(), table)?;
+    check_order(&select.order, &table.key_schema)?;
     let addressed = Addressed::new(select.condition, &table.key_schema);
     let Addressed { key, rest } = addressed.map_err(|_| ApiError::validation(NO_KEY))?;
     let (table, return_capacity) = (statement.table, options.capacity);

@@ -32,11 +32,7 @@ pub(super) fn of(
     subject: &Subject,
     keys: &KeySchema,
 ) -> Result<(Vec<KeyRange>, Order), ApiError> {
-    let is_key = |term: &&OrderBy| keys.attributes().any(|key| key.name == term.name);
-    if let Some(OrderBy { name, .. }) = order.iter().find(|term| !is_key(term)) {
-        let text = format!("Attribute {name} in ORDER BY clause must be part of the primary key");
-        return Err(ApiError::validation(text));
-    }
+    check_order(order, keys)?;
     let branches = match reach {
         Reach::Branches(branches) => branches,
         Reach::Everything if order.is_empty() => {
@@ -77,6 +73,19 @@ pub(super) fn of(
         all.extend(ranges);
     }
     Ok((all, if is_descending { Order::Descending } else { Order::Ascending }))
+}
+
+/// Whether an ORDER BY names only keys.
+pub(in crate::statement) fn check_order(
+    order: &[OrderBy],
+    keys: &KeySchema,
+) -> Result<(), ApiError> {
+    let is_key = |term: &&OrderBy| keys.attributes().any(|key| key.name == term.name);
+    if let Some(OrderBy { name, .. }) = order.iter().find(|term| !is_key(term)) {
+        let text = format!("Attribute {name} in ORDER BY clause must be part of the primary key");
+        return Err(ApiError::validation(text));
+    }
+    Ok(())
 }
 
 fn collections(
