@@ -67,7 +67,7 @@ impl Input {
             policy: None,
             billing: billing_update(mode, units.flatten())?,
             warm: it.warm_throughput.map(|warm| warm.update()).unwrap_or_default(),
-            indexes: indexes::updates(indexes, &definitions.unwrap_or_default())?,
+            indexes: indexes::updates(indexes, definitions.as_deref())?,
             stream: stream.flatten().map(stream_update).transpose()?,
             time_to_live: None,
             settings,
@@ -97,7 +97,7 @@ impl Input {
     /// Makes this a command of the catalog.
     ///
     /// # Errors
-    /// ResourceNotFoundException for the ARN of a table elsewhere.
+    /// For the ARN of a table elsewhere.
     pub fn validate(&self, service: &ServiceInfo) -> Result<Command, ApiError> {
         let name = self.table.local_name(service)?;
         let encryption = self.update.settings.encryption.as_ref();

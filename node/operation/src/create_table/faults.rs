@@ -49,7 +49,7 @@ pub(crate) fn error(draft: &TableDraft, faults: &[Fault]) -> ApiError {
         Fault::NotDefined { of: Of::Table, .. } | Fault::SameName { of: Of::Table, .. }
             if draft.key_schema.len() > draft.attributes.len() =>
         {
-            invalid_schema("Some index key attribute have no definition")
+            too_few_definitions()
         }
         Fault::NotDefined { of, .. } => not_defined(draft, of),
         Fault::SameName { of, .. } => same_name(draft.keys(of)),
@@ -95,9 +95,7 @@ pub(crate) fn error(draft: &TableDraft, faults: &[Fault]) -> ApiError {
             "ProjectionType is {}, but NonKeyAttributes is specified",
             projection(draft, of).map(ProjectionType::name).unwrap_or_default()
         )),
-        Fault::IncludedTwice(_) => {
-            ApiError::validation("Cannot have two attributes with the same name")
-        }
+        Fault::IncludedTwice(of) => included_twice(draft, of),
         Fault::Tags(_) => tags::too_many(),
         Fault::Tag(at, fault) => tags::error(draft.tags.get(at), fault),
     }
@@ -110,6 +108,18 @@ pub(crate) fn too_many_included(count: usize) -> ApiError {
         "Number of projected attributes in all indexes exceeds limit of {most}, number of projected \
          attributes:{count}"
     ))
+}
+
+/// The error if a key has more attributes than are defined.
+pub(crate) fn too_few_definitions() -> ApiError {
+    invalid_schema("Some index key attribute have no definition")
+}
+
+fn included_twice(draft: &TableDraft, of: Of) -> ApiError {
+    let names = draft.index(of).and_then(|index| index.projection.names.as_ref());
+    let mut seen = std::collections::HashSet::new();
+    let twice = names.into_iter().flatten().find(|name| !seen.insert(*name));
+    invalid(format!("Duplicate element in NonKeyAttributes: {}", twice.map_or("", String::as_str)))
 }
 
 fn name(draft: &TableDraft, of: Of) -> &str {

@@ -16,8 +16,8 @@ use crate::create_table::{faults, indexes};
 #[derive(Default)]
 pub(super) struct IndexUpdateMember {
     create: Option<GlobalIndexMember>,
-    update: Option<ActionMember>,
-    delete: Option<ActionMember>,
+    update: Option<UpdateMember>,
+    delete: Option<DeleteMember>,
 }
 
 impl Shape for IndexUpdateMember {
@@ -37,18 +37,18 @@ impl Shape for IndexUpdateMember {
     }
 }
 
-/// `UpdateGlobalSecondaryIndexAction`; `DeleteGlobalSecondaryIndexAction` has the name alone.
+/// `UpdateGlobalSecondaryIndexAction`.
 #[derive(Default)]
-struct ActionMember {
+struct UpdateMember {
     name: Option<String>,
     throughput: Option<Throughput>,
     on_demand: Option<OnDemandThroughput>,
     warm: Option<WarmThroughput>,
 }
 
-impl Shape for ActionMember {
+impl Shape for UpdateMember {
     fn mismatch(found: JsonKind) -> String {
-        found.instead_of_structure("GlobalSecondaryIndexAction")
+        found.instead_of_structure("UpdateGlobalSecondaryIndexAction")
     }
 
     fn from_object<'de, A: MapAccess<'de>>(object: A, scope: &Scope) -> Result<Self, A::Error> {
@@ -58,6 +58,27 @@ impl Shape for ActionMember {
             "ProvisionedThroughput" => member.set(&mut it.throughput),
             "OnDemandThroughput" => member.set(&mut it.on_demand),
             "WarmThroughput" => member.set(&mut it.warm),
+            _ => member.ignore(),
+        })?;
+        Ok(it)
+    }
+}
+
+/// `DeleteGlobalSecondaryIndexAction`.
+#[derive(Default)]
+struct DeleteMember {
+    name: Option<String>,
+}
+
+impl Shape for DeleteMember {
+    fn mismatch(found: JsonKind) -> String {
+        found.instead_of_structure("DeleteGlobalSecondaryIndexAction")
+    }
+
+    fn from_object<'de, A: MapAccess<'de>>(object: A, scope: &Scope) -> Result<Self, A::Error> {
+        let mut it = Self::default();
+        read_members(object, scope, |name, member| match name {
+            "IndexName" => member.set(&mut it.name),
             _ => member.ignore(),
         })?;
         Ok(it)
@@ -76,28 +97,24 @@ pub(super) enum Asked {
     Delete {
         name: String,
     },
-    Nothing,
 }
 
 impl Asked {
-    /// The index, if anything is asked of one.
-    fn name(&self) -> Option<&str> {
+    /// The index.
+    fn name(&self) -> &str {
         match self {
-            Self::Create(index) => Some(&index.index.name),
-            Self::Update { name, .. } | Self::Delete { name } => Some(name),
-            Self::Nothing => None,
+            Self::Create(index) => &index.index.name,
+            Self::Update { name, .. } | Self::Delete { name } => name,
         }
     }
 }
 
-/// All that is asked, or violations are noted.
-pub(super) fn asked(violations: &mut Violations, given: Vec<IndexUpdateMember>) -> Vec<Asked> {
-    let mut asked = Vec::new();
+/// What each element asks, or violations are noted.
+pub(super) fn asked(violations: &mut Violations, given: Vec<IndexUpdateMember>) -> Vec<Vec<Asked>> {
+    let mut elements = Vec::new();
     for (IndexUpdateMember { create, update, delete }, place) in given.into_iter().zip(1..) {
         let path = format!("globalSecondaryIndexUpdates.{place}.member");
-        if create.is_none() && update.is_none() && delete.is_none() {
-            asked.push(Asked::Nothing);
-        }
+        let mut asked = Vec::new();
         if let Some(index) = create {
             let index = indexes::global_at(violations, &format!("{path}.create"), index);
             asked.extend(index.map(Asked::Create));
@@ -114,8 +131,9 @@ pub(super) fn asked(violations: &mut Violations, given: Vec<IndexUpdateMember>) 
             let name = indexes::name(violations, &path, action.name);
             asked.extend(name.map(|name| Asked::Delete { name }));
         }
+        elements.push(asked);
     }
-    asked
+    elements
 }
 
 /// What becomes of which index. `definitions` has the keys of a new one at least.
@@ -123,33 +141,37 @@ pub(super) fn asked(violations: &mut Violations, given: Vec<IndexUpdateMember>) 
 /// # Errors
 /// ValidationException, and LimitExceededException if several are to be made or deleted.
 pub(super) fn updates(
-    asked: Vec<Asked>,
-    definitions: &[KeyAttribute],
+    elements: Vec<Vec<Asked>>,
+    definitions: Option<&[KeyAttribute]>,
 ) -> Result<Vec<IndexUpdate>, ApiError> {
     let mut seen = HashSet::new();
-    for name in asked.iter().map(Asked::name) {
-        let name = name.ok_or_else(|| {
-            invalid(
+    for element in &elements {
+        if element.is_empty() {
+            return Err(invalid(
                 "One of GlobalSecondaryIndexUpdate.Update, GlobalSecondaryIndexUpdate.Create, \
                  GlobalSecondaryIndexUpdate.Delete must not be null",
-            )
-        })?;
-        if !seen.insert(name.to_owned()) {
+            ));
+        }
+        if let Some(name) = element.iter().map(Asked::name).find(|name| !seen.insert(*name)) {
             return Err(invalid(format!(
                 "Only one global secondary index update per index is allowed simultaneously. Index: {name}"
             )));
         }
+        if element.len() > 1 {
+            return Err(invalid(
+                "Only one global secondary index action is allowed per GlobalSecondaryIndexUpdate object",
+            ));
+        }
     }
     let is_online = |asked: &&Asked| matches!(asked, Asked::Create(_) | Asked::Delete { .. });
-    if asked.iter().filter(is_online).count() > 1 {
+    if elements.iter().flatten().filter(is_online).count() > 1 {
         return Err(one_at_a_time());
     }
-    asked.into_iter().filter_map(|asked| update(asked, definitions).transpose()).collect()
+    elements.into_iter().flatten().map(|asked| update(asked, definitions)).collect()
 }
 
-fn update(asked: Asked, definitions: &[KeyAttribute]) -> Result<Option<IndexUpdate>, ApiError> {
-    Ok(Some(match asked {
-        Asked::Nothing => return Ok(None),
+fn update(asked: Asked, definitions: Option<&[KeyAttribute]>) -> Result<IndexUpdate, ApiError> {
+    Ok(match asked {
         Asked::Create(index) => IndexUpdate::Create(created(index, definitions)?),
         Asked::Update { name, units, on_demand, warm } => {
             warm.iter().try_for_each(|warm| warm.check_of_index(&name))?;
@@ -161,11 +183,21 @@ fn update(asked: Asked, definitions: &[KeyAttribute]) -> Result<Option<IndexUpda
             }
         }
         Asked::Delete { name } => IndexUpdate::Delete { name },
-    }))
+    })
 }
 
 /// A new index. Whether it fits the table's mode is for the catalog to say.
-fn created(index: GlobalIndexDraft, definitions: &[KeyAttribute]) -> Result<GlobalIndex, ApiError> {
+fn created(
+    index: GlobalIndexDraft,
+    definitions: Option<&[KeyAttribute]>,
+) -> Result<GlobalIndex, ApiError> {
+    let name = &index.index.name;
+    let definitions = definitions.ok_or_else(|| {
+        invalid(format!("AttributeDefinitions is not specified for index: {name}"))
+    })?;
+    if definitions.len() < index.index.key_schema.len() {
+        return Err(faults::too_few_definitions());
+    }
     let mode = match index.throughput.units {
         None => BillingMode::PayPerRequest,
         Some(_) => BillingMode::Provisioned,
