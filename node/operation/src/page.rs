@@ -13,7 +13,7 @@ mod subject;
 use std::fmt;
 
 use bytes::Bytes;
-use stator_model::{AttributeMap, ItemSize, KeyRange, SharedItem};
+use stator_model::{AttributeMap, ItemSize, KeyRange, Location, SharedItem};
 use stator_protocol::JsonWriter;
 
 use crate::capacity::{CapacityUnits, Charge, Consumed};
@@ -214,20 +214,12 @@ impl Page {
         self.last.is_some()
     }
 
-    /// Whether anything can lie behind the item with this key: nothing does behind the only one that is asked for, or behind the
-    /// bound of a closed range.
+    /// Whether anything can lie behind the item with this key.
     fn may_have_more(&self, key: &AttributeMap) -> bool {
         let Ok(last) = self.subject.start(key) else { return true };
-        if !self.later.is_empty() || !self.asked.contains(&last) {
-            return true;
-        }
-        match self.order {
-            Order::Ascending => {
-                let end = KeyRange::of_prefix(last.as_bytes()).end;
-                end.is_some_and(|end| self.asked.end.as_ref().is_none_or(|asked| *asked > end))
-            }
-            Order::Descending => self.asked.start < *last.as_bytes(),
-        }
+        !self.later.is_empty()
+            || !self.asked.contains(&last)
+            || goes_on(&self.asked, &last, self.order)
     }
 
     pub(crate) fn finish(self) -> Paged {
@@ -258,6 +250,17 @@ impl Paged {
             }
             self.charge.write_member(&self.consumed, reply);
         });
+    }
+}
+
+/// Whether a range has room behind a location in it: it has none behind its only item, or behind a closed bound.
+pub(crate) fn goes_on(range: &KeyRange, last: &Location, order: Order) -> bool {
+    match order {
+        Order::Ascending => {
+            let end = KeyRange::of_prefix(last.as_bytes()).end;
+            end.is_some_and(|end| range.end.as_ref().is_none_or(|asked| *asked > end))
+        }
+        Order::Descending => range.start < *last.as_bytes(),
     }
 }
 

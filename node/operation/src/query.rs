@@ -20,7 +20,7 @@ use crate::constraint::Violations;
 use crate::legacy::LegacyError;
 use crate::legacy::condition_map::{ConditionMap, ConditionMembers};
 use crate::legacy::key_conditions::KeyConditions;
-use crate::page::{Page, Shown, Subject};
+use crate::page::{Page, Shown, Subject, goes_on};
 use crate::page_members::older::OwnMembers;
 use crate::page_members::{Asked, FilterName, KeyMembers, PageMembers};
 use crate::projected::worded;
@@ -162,7 +162,13 @@ impl Input {
         };
         if let Some(start) = &self.asked.start {
             let start = subject.start(start).map_err(|_| no_start(start))?;
-            check_start(&start, &subject, &keys, (&KeyRange::of_prefix(&prefix), &range))?;
+            check_start(
+                &start,
+                &subject,
+                &keys,
+                (&KeyRange::of_prefix(&prefix), &range),
+                self.order,
+            )?;
             range = match self.order {
                 Order::Ascending => range.behind(&start),
                 Order::Descending => range.before(&start),
@@ -212,12 +218,13 @@ fn no_start(start: &AttributeMap) -> ApiError {
     empty.unwrap_or_else(|| ApiError::validation("The provided starting key is invalid"))
 }
 
-/// Whether a page may begin behind this item, which need not exist: it is among what is asked for, and not all of that.
+/// Whether a page may begin behind this item, which need not exist: it is among what is asked for, and not the end of that.
 fn check_start(
     start: &Location,
     subject: &Subject,
     keys: &AskedKeys,
     (of_partition_key, asked): (&KeyRange, &KeyRange),
+    order: Order,
 ) -> Result<(), ApiError> {
     let is_table = !subject.is_index();
     let text = if is_table && subject.table().key_schema.sort.is_none() {
@@ -231,7 +238,7 @@ fn check_start(
         }
     } else if is_table && matches!(keys.range, Some(SortRange::Equal(_))) {
         "The provided exclusive start key is invalid"
-    } else if !asked.contains(start) {
+    } else if !asked.contains(start) || (is_table && !goes_on(asked, start, order)) {
         "The provided starting key does not match the range key predicate"
     } else {
         return Ok(());

@@ -206,7 +206,7 @@ impl Drawn {
             Some(_) if self.is_of_one_item(view) => {
                 Verdict::Invalid(vec!["The provided exclusive start key is invalid".to_owned()])
             }
-            Some(start) if !self.is_in_range(start) => {
+            Some(start) if !self.is_in_range(start) || !self.may_go_on(view, start) => {
                 let text = "The provided starting key does not match the range key predicate";
                 Verdict::Invalid(vec![text.to_owned()])
             }
