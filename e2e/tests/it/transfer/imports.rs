@@ -130,17 +130,17 @@ async fn bad_rows_are_counted_and_written_down_and_the_good_ones_are_kept_and_in
     rig.host.site.assert_quiet();
 }
 
+// Rule: import.nothing
 #[tokio::test]
-async fn an_import_that_finds_no_files_fails_and_leaves_no_table() {
+async fn an_import_without_a_bucket_leaves_no_table_and_one_without_files_an_empty_one() {
     let rig = Rig::start().await;
     let other = S3BucketSource::builder().s3_bucket("other").build().unwrap();
     let import = || rig.import("empty", "nothing/", InputFormat::Ion);
-    for (import, code) in
-        [(import(), "S3NoSuchKey"), (import().s3_bucket_source(other), "S3NoSuchBucket")]
-    {
-        assert_eq!(rig.imported(import).await.failure_code(), Some(code));
-        until_gone(&rig.client, "empty").await;
-    }
+    let failed = rig.imported(import().s3_bucket_source(other)).await;
+    assert_eq!(failed.failure_code(), Some("S3NoSuchBucket"));
+    until_gone(&rig.client, "empty").await;
+    assert_eq!(rig.imported(import()).await.import_status(), Some(&ImportStatus::Completed));
+    assert!(rig.items("empty").await.is_empty());
 }
 
 #[tokio::test]

@@ -51,10 +51,6 @@ pub(super) async fn run(
     }
     let checksums = completeness::checksums(&*opened.bucket, prefix, &objects).await?;
     objects.retain(|it| is_data(&it.name));
-    if objects.is_empty() && is_first {
-        let message = format!("The bucket has no data file whose key begins with {prefix:?}");
-        return Err(Stop::Ended(Ending::failed("S3NoSuchKey", message)));
-    }
     objects.retain(|it| it.name.as_bytes() >= &*noted.progress.cursor);
     let bad_rows = BadRows::open(here, job, &opened.store).await?;
     let progress = noted.progress.clone();
