@@ -748,6 +748,26 @@ def resource_policy(client):
     check("deleted policy", deleted["RevisionId"], revision)
 
 
+def disabled_features(client):
+    """Reads the settings that cannot be enabled, as a controller does."""
+    insights = client.describe_contributor_insights(TableName="Music")
+    check("insights", insights["ContributorInsightsStatus"], "DISABLED")
+    kinesis = client.describe_kinesis_streaming_destination(TableName="Music")
+    check("destinations", kinesis["KinesisDataStreamDestinations"], [])
+    check("all insights", client.list_contributor_insights()["ContributorInsightsSummaries"], [])
+    check("global tables", client.list_global_tables()["GlobalTables"], [])
+    check("bulk operations", client.list_bulk_operations()["BulkOperationsSummaryList"], [])
+    code, text = "GlobalTableNotFoundException", "Global table with name: 'Music' does not exist."
+    refused("settings", code, text, client.describe_global_table_settings, GlobalTableName="Music")
+    longer = f"Global table not found: {text}"
+    refused("global table", code, longer, client.describe_global_table, GlobalTableName="Music")
+    code = "ResourceNotFoundException"
+    refused("replicas", code, text, client.describe_table_replica_auto_scaling, TableName="Music")
+    arn = "arn:aws:dynamodb:us-east-1:000000000000:table/Music/bulk/1"
+    text = f"Requested resource not found: ResourceArn: {arn} not found"
+    refused("bulk operation", code, text, client.describe_bulk_operation, BulkOperationArn=arn)
+
+
 def deletion(client):
     """Deletes the table and waits as programs do."""
     deleted = client.delete_table(TableName="Music")["TableDescription"]
@@ -778,6 +798,7 @@ def main():
     backups(client)
     export_and_import(client)
     resource_policy(client)
+    disabled_features(client)
     deletion(client)
     shapes.all_were_seen()
     print(f"boto3 {boto3.__version__}: {CHECKS} checks passed")

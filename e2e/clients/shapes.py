@@ -12,6 +12,13 @@ import sys
 ANSWERS = {}
 # What DynamoDB itself answers, although this model lacks it: a shape, and its member.
 UNMODELLED = {("ExportDescription", "DestinationType")}
+# What they describe cannot be created, so their answer is always an error.
+NEVER_FOUND = {
+    "DescribeBulkOperation",
+    "DescribeGlobalTable",
+    "DescribeGlobalTableSettings",
+    "DescribeTableReplicaAutoScaling",
+}
 OPERATIONS = pathlib.Path(__file__).parents[2] / "docs" / "compatibility.md"
 
 
@@ -30,10 +37,11 @@ def all_were_seen():
 
 
 def _answered(operation_model, response_dict, **_):
-    if response_dict["status_code"] >= 300:
+    name, is_error = operation_model.name, response_dict["status_code"] >= 300
+    if not is_error or name in NEVER_FOUND:
+        ANSWERS[name] = ANSWERS.get(name, 0) + 1
+    if is_error:
         return
-    name = operation_model.name
-    ANSWERS[name] = ANSWERS.get(name, 0) + 1
     body = response_dict["body"]
     try:
         if operation_model.output_shape is None:

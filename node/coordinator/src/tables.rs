@@ -189,6 +189,7 @@ const fn depends_on_tables(request: &Request) -> bool {
             | Look::ListTagsOfResource(_)
             | Look::GetResourcePolicy(_)
             | Look::ListStreams(_)
+            | Look::Disabled(_)
             | Look::Transfer(_)
             | Look::Scaling(_),
         )

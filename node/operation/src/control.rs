@@ -12,8 +12,8 @@ use crate::streams::list_streams;
 
 use crate::{
     DescribedTable, Operation, Reply, ServiceInfo, TableReference, describe_endpoints,
-    describe_limits, describe_time_to_live, list_tags_of_resource, refusal, scaling, tag_resource,
-    transfer, untag_resource, update_table, update_time_to_live,
+    describe_limits, describe_time_to_live, disabled, list_tags_of_resource, refusal, scaling,
+    tag_resource, transfer, untag_resource, update_table, update_time_to_live,
 };
 
 /// A request that a look at the catalog answers.
@@ -35,6 +35,8 @@ pub enum Look {
     Transfer(transfer::Describe),
     /// An operation of Application Auto Scaling that changes nothing.
     Scaling(scaling::Describe),
+    /// An operation that describes a feature which cannot be enabled here.
+    Disabled(disabled::Input),
 }
 
 impl Look {
@@ -59,6 +61,7 @@ impl Look {
             }
             Self::ListStreams(input) => Reply::ListStreams(input.reply(catalog, service, now)),
             Self::GetResourcePolicy(target) => target.reply(catalog, service)?,
+            Self::Disabled(input) => input.reply(catalog, service)?,
             Self::Transfer(input) => input.reply(catalog, service)?,
             Self::Scaling(input) => input.reply(catalog, service)?,
         })

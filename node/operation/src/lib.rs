@@ -30,6 +30,7 @@ pub mod describe_limits;
 pub mod describe_table;
 pub mod describe_time_to_live;
 mod description;
+pub mod disabled;
 pub mod expire_item;
 mod expressions;
 pub mod feed;
@@ -79,6 +80,7 @@ mod written;
 
 use stator_protocol::{ApiError, Service, Target};
 
+use self::disabled::DisabledOperation;
 use self::scaling::ScalingOperation;
 use self::transfer::TransferOperation;
 
@@ -185,6 +187,8 @@ pub enum Operation {
     Transfer(TransferOperation),
     /// One of Application Auto Scaling.
     Scaling(ScalingOperation),
+    /// One that describes a feature which cannot be enabled here.
+    Disabled(DisabledOperation),
 }
 
 /// What an operation does.
@@ -601,6 +605,76 @@ pub const OPERATIONS: &[OperationSpec] = &[
         name: "ListTagsForResource",
         kind: Kind::Control,
         action: "application-autoscaling:ListTagsForResource",
+    },
+    OperationSpec {
+        operation: Operation::Scaling(ScalingOperation::DescribeScheduledActions),
+        service: Service::Scaling,
+        name: "DescribeScheduledActions",
+        kind: Kind::Control,
+        action: "application-autoscaling:DescribeScheduledActions",
+    },
+    OperationSpec {
+        operation: Operation::Disabled(DisabledOperation::DescribeContributorInsights),
+        service: Service::DynamoDb,
+        name: "DescribeContributorInsights",
+        kind: Kind::Control,
+        action: "dynamodb:DescribeContributorInsights",
+    },
+    OperationSpec {
+        operation: Operation::Disabled(DisabledOperation::ListContributorInsights),
+        service: Service::DynamoDb,
+        name: "ListContributorInsights",
+        kind: Kind::Control,
+        action: "dynamodb:ListContributorInsights",
+    },
+    OperationSpec {
+        operation: Operation::Disabled(DisabledOperation::DescribeKinesisStreamingDestination),
+        service: Service::DynamoDb,
+        name: "DescribeKinesisStreamingDestination",
+        kind: Kind::Control,
+        action: "dynamodb:DescribeKinesisStreamingDestination",
+    },
+    OperationSpec {
+        operation: Operation::Disabled(DisabledOperation::DescribeGlobalTable),
+        service: Service::DynamoDb,
+        name: "DescribeGlobalTable",
+        kind: Kind::Control,
+        action: "dynamodb:DescribeGlobalTable",
+    },
+    OperationSpec {
+        operation: Operation::Disabled(DisabledOperation::DescribeGlobalTableSettings),
+        service: Service::DynamoDb,
+        name: "DescribeGlobalTableSettings",
+        kind: Kind::Control,
+        action: "dynamodb:DescribeGlobalTableSettings",
+    },
+    OperationSpec {
+        operation: Operation::Disabled(DisabledOperation::ListGlobalTables),
+        service: Service::DynamoDb,
+        name: "ListGlobalTables",
+        kind: Kind::Control,
+        action: "dynamodb:ListGlobalTables",
+    },
+    OperationSpec {
+        operation: Operation::Disabled(DisabledOperation::DescribeTableReplicaAutoScaling),
+        service: Service::DynamoDb,
+        name: "DescribeTableReplicaAutoScaling",
+        kind: Kind::Control,
+        action: "dynamodb:DescribeTableReplicaAutoScaling",
+    },
+    OperationSpec {
+        operation: Operation::Disabled(DisabledOperation::DescribeBulkOperation),
+        service: Service::DynamoDb,
+        name: "DescribeBulkOperation",
+        kind: Kind::Control,
+        action: "dynamodb:DescribeBulkOperation",
+    },
+    OperationSpec {
+        operation: Operation::Disabled(DisabledOperation::ListBulkOperations),
+        service: Service::DynamoDb,
+        name: "ListBulkOperations",
+        kind: Kind::Control,
+        action: "dynamodb:ListBulkOperations",
     },
 ];
 

@@ -16,7 +16,7 @@ use crate::transaction::{self, transact_get_items, transact_write_items};
 use crate::{
     Alteration, BackupChange, BackupLook, ItemRequest, Look, Operation, StreamRequest, Written,
     batch_get_item, batch_write_item, create_table, delete_item, delete_table, describe_endpoints,
-    describe_limits, describe_table, describe_time_to_live, get_item, list_tables,
+    describe_limits, describe_table, describe_time_to_live, disabled, get_item, list_tables,
     list_tags_of_resource, put_item, query, scaling, scan, tag_resource, transfer, untag_resource,
     update_item, update_table, update_time_to_live,
 };
@@ -170,6 +170,9 @@ impl Request {
             }
             Operation::Transfer(operation) => transfer::parse(operation, body)?,
             Operation::Scaling(operation) => scaling::parse(operation, body)?,
+            Operation::Disabled(operation) => {
+                Self::Look(Look::Disabled(disabled::Input::parse(operation, body)?))
+            }
             Operation::GetRecords => {
                 Self::Stream(StreamRequest::GetRecords(get_records::Input::parse(body)?))
             }
@@ -317,13 +320,20 @@ pub enum Reply {
     GetShardIterator(get_shard_iterator::Output),
     /// GetRecords.
     GetRecords(get_records::Output),
-    /// Any operation of Application Auto Scaling: its body.
-    Scaling(String),
+    /// Any other operation: its body.
+    Object(String),
     /// Any operation on tables that another node carried out: the body that it made.
     Forwarded(String),
 }
 
 impl Reply {
+    /// One with these members.
+    pub(crate) fn object(members: impl FnOnce(&mut JsonWriter)) -> Self {
+        let mut writer = JsonWriter::new();
+        writer.object(members);
+        Self::Object(String::from_utf8_lossy(&writer.into_bytes()).into_owned())
+    }
+
     /// Writes the body.
     pub fn write_json(&self, writer: &mut JsonWriter) {
         match self {
@@ -353,7 +363,7 @@ impl Reply {
             Self::GetRecords(output) => output.write_json(writer),
             Self::Backups(body)
             | Self::Transfer(body)
-            | Self::Scaling(body)
+            | Self::Object(body)
             | Self::Forwarded(body) => writer.json(body),
         }
     }

@@ -1,12 +1,12 @@
 //! The operations of Application Auto Scaling that concern tables. They set what `autoScaling` of a manifest sets.
 //!
 //! A target is a part of its table: it has the table's time of creation, and it goes with the units that it scales. Step scaling, metrics
-//! other than utilization, and scheduled actions are refused by their names.
+//! other than utilization, and new scheduled actions are refused by their names.
 
-use stator_protocol::{ApiError, JsonWriter};
+use stator_protocol::ApiError;
 
 use self::members::Members;
-use crate::{Alteration, Look, Reply, Request};
+use crate::{Alteration, Look, Request};
 
 mod change;
 mod describe;
@@ -36,6 +36,8 @@ pub enum ScalingOperation {
     DeleteScalingPolicy,
     /// DescribeScalingPolicies.
     DescribeScalingPolicies,
+    /// DescribeScheduledActions.
+    DescribeScheduledActions,
     /// TagResource.
     TagResource,
     /// UntagResource.
@@ -50,6 +52,7 @@ impl ScalingOperation {
             self,
             Self::DescribeScalableTargets
                 | Self::DescribeScalingPolicies
+                | Self::DescribeScheduledActions
                 | Self::ListTagsForResource
         )
     }
@@ -71,13 +74,7 @@ pub(crate) fn parse(operation: ScalingOperation, body: &[u8]) -> Result<Request,
         ScalingOperation::UntagResource => TargetChange::untag(members).map(change),
         ScalingOperation::DescribeScalableTargets => Describe::targets(members).map(look),
         ScalingOperation::DescribeScalingPolicies => Describe::policies(members).map(look),
+        ScalingOperation::DescribeScheduledActions => Describe::schedules(members).map(look),
         ScalingOperation::ListTagsForResource => Describe::tags(members).map(look),
     }
-}
-
-/// A reply with these members.
-fn reply(members: impl FnOnce(&mut JsonWriter)) -> Reply {
-    let mut writer = JsonWriter::new();
-    writer.object(members);
-    Reply::Scaling(String::from_utf8_lossy(&writer.into_bytes()).into_owned())
 }

@@ -15,7 +15,6 @@ pub(crate) const fn of(service: Service) -> &'static [&'static str] {
 const SCALING: &[&str] = &[
     "DeleteScheduledAction",
     "DescribeScalingActivities",
-    "DescribeScheduledActions",
     "GetPredictiveScalingForecast",
     "PutScheduledAction",
 ];
@@ -23,17 +22,8 @@ const SCALING: &[&str] = &[
 const DYNAMODB: &[&str] = &[
     "CancelBulkOperation",
     "CreateGlobalTable",
-    "DescribeBulkOperation",
-    "DescribeContributorInsights",
-    "DescribeGlobalTable",
-    "DescribeGlobalTableSettings",
-    "DescribeKinesisStreamingDestination",
-    "DescribeTableReplicaAutoScaling",
     "DisableKinesisStreamingDestination",
     "EnableKinesisStreamingDestination",
-    "ListBulkOperations",
-    "ListContributorInsights",
-    "ListGlobalTables",
     "SearchVectors",
     "StartBulkPutItems",
     "UpdateContributorInsights",

@@ -141,6 +141,20 @@ impl ApiError {
         Self::new(ErrorCode::ResourceNotFoundException, message)
     }
 
+    /// No such global table of version 2017.11.29. The operations differ in how the text begins.
+    pub fn global_table_not_found(beginning: &str, name: &str) -> Self {
+        let message = format!("{beginning}Global table with name: '{name}' does not exist.");
+        Self::new(ErrorCode::GlobalTableNotFoundException, message)
+    }
+
+    /// No such table, or one without replicas: what operations on the auto-scaling of replicas answer.
+    pub fn replicas_not_found(name: &str) -> Self {
+        Self {
+            code: ErrorCode::ResourceNotFoundException,
+            ..Self::global_table_not_found("", name)
+        }
+    }
+
     /// No such index of a table that is there.
     pub fn index_not_found(name: &str, table: &str) -> Self {
         let message = format!("Requested resource not found: Index {name} for table {table}");

@@ -172,6 +172,7 @@ fn of_target(target: &resource_policy::Target) -> Resource<'_> {
 
 fn of_look(look: &Look) -> Resource<'_> {
     match look {
+        Look::Disabled(input) => input.resource(),
         Look::DescribeTimeToLive(input) => table(&input.table),
         Look::ListTagsOfResource(input) => table(&input.table),
         Look::GetResourcePolicy(target) => of_target(target),

@@ -10,7 +10,7 @@ use stator_protocol::shape::Entries;
 
 use super::members::{Members, Tracking, required};
 use super::target_id::TargetId;
-use super::{NAMESPACE, ScalingOperation, TARGET_TRACKING, reply};
+use super::{NAMESPACE, ScalingOperation, TARGET_TRACKING};
 use crate::constraint::{Violations, none_refused};
 use crate::{Reply, ServiceInfo, TableReference, refusal, tags};
 
@@ -180,7 +180,7 @@ impl TargetChange {
     }
 
     pub(crate) fn reply(&self, service: &ServiceInfo) -> Reply {
-        reply(|body| match &self.update {
+        Reply::object(|body| match &self.update {
             TargetUpdate::Register { .. } => {
                 body.member("ScalableTargetARN").text(&self.id.arn(service))
             }

@@ -7,7 +7,7 @@ use stator_protocol::{ApiError, JsonWriter};
 
 use super::members::{Members, required};
 use super::target_id::{TargetId, check_namespace};
-use super::{NAMESPACE, TARGET_TRACKING, reply};
+use super::{NAMESPACE, TARGET_TRACKING};
 use crate::constraint::Violations;
 use crate::{Reply, ServiceInfo};
 
@@ -21,6 +21,8 @@ pub enum Describe {
     Targets(Box<Filter>),
     /// DescribeScalingPolicies.
     Policies(Box<Filter>),
+    /// DescribeScheduledActions. There are never any.
+    Schedules,
     /// ListTagsForResource, with its ARN.
     Tags(String),
 }
@@ -54,6 +56,10 @@ impl Describe {
         Filter::new(members, resources, policies).map(Self::Policies)
     }
 
+    pub(super) fn schedules(members: Members) -> Result<Self, ApiError> {
+        Filter::new(members, Vec::new(), Vec::new()).map(|_| Self::Schedules)
+    }
+
     pub(super) fn tags(members: Members) -> Result<Self, ApiError> {
         required("resourceARN", members.arn).map(Self::Tags)
     }
@@ -77,12 +83,13 @@ impl Describe {
                     .filter(|it| it.target.policy.as_ref().is_some_and(is_asked));
                 filter.page("ScalingPolicies", found, |it, entry| it.write_policy(entry, service))
             }
+            Self::Schedules => Reply::object(|body| body.member("ScheduledActions").array(|_| {})),
             Self::Tags(arn) => {
                 let id = TargetId::with_arn(arn)?;
                 let table = catalog.table_by_name(&id.table).filter(|_| id.arn(service) == *arn);
                 let target = table.and_then(|it| it.settings.auto_scaling.0.get(&id.dimension));
                 let tags = &target.ok_or_else(|| ApiError::resource_not_found(arn))?.tags;
-                reply(|body| {
+                Reply::object(|body| {
                     body.member("Tags").object(|map| {
                         tags.iter().for_each(|(key, value)| map.member(key).text(value))
                     });
@@ -137,7 +144,7 @@ impl Filter {
         mut found: impl Iterator<Item = Registered<'a>>,
         write: impl Fn(&Registered<'a>, &mut JsonWriter),
     ) -> Reply {
-        reply(|body| {
+        Reply::object(|body| {
             body.member(list).array(|list| {
                 for it in found.by_ref().take(self.most) {
                     list.object(|entry| {

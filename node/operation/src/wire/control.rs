@@ -111,6 +111,7 @@ impl Operation {
             | Self::DescribeContinuousBackups
             | Self::DescribeBackup
             | Self::ListBackups
+            | Self::Disabled(_)
             | Self::DescribeLimits
             | Self::DescribeEndpoints
             | Self::PutItem

@@ -27,7 +27,7 @@ pub(super) struct RefusalMessage {
 }
 
 /// The codes by their numbers, counted from 1.
-const CODES: [ErrorCode; 39] = [
+const CODES: [ErrorCode; 40] = [
     ErrorCode::ValidationException,
     ErrorCode::SerializationException,
     ErrorCode::UnknownOperationException,
@@ -67,6 +67,7 @@ const CODES: [ErrorCode; 39] = [
     ErrorCode::DuplicateItemException,
     ErrorCode::ExpiredTokenException,
     ErrorCode::PolicyNotFoundException,
+    ErrorCode::GlobalTableNotFoundException,
 ];
 
 /// A number that no code loses when the catalogue grows.
@@ -111,6 +112,7 @@ const fn number(code: ErrorCode) -> u32 {
         ErrorCode::DuplicateItemException => 37,
         ErrorCode::ExpiredTokenException => 38,
         ErrorCode::PolicyNotFoundException => 39,
+        ErrorCode::GlobalTableNotFoundException => 40,
     }
 }
 

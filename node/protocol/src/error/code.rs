@@ -47,6 +47,8 @@ pub enum ErrorCode {
     ExportConflictException,
     /// No such import.
     ImportNotFoundException,
+    /// No such global table of version 2017.11.29.
+    GlobalTableNotFoundException,
     /// The token of another import.
     ImportConflictException,
     /// A table in a state that forbids the operation.
@@ -119,6 +121,7 @@ impl ErrorCode {
             Self::ExportNotFoundException => "ExportNotFoundException",
             Self::ExportConflictException => "ExportConflictException",
             Self::ImportNotFoundException => "ImportNotFoundException",
+            Self::GlobalTableNotFoundException => "GlobalTableNotFoundException",
             Self::ImportConflictException => "ImportConflictException",
             Self::ResourceInUseException => "ResourceInUseException",
             Self::LimitExceededException => "LimitExceededException",
@@ -171,6 +174,7 @@ impl ErrorCode {
             | Self::ExportNotFoundException
             | Self::ExportConflictException
             | Self::ImportNotFoundException
+            | Self::GlobalTableNotFoundException
             | Self::ImportConflictException
             | Self::DuplicateItemException
             | Self::ResourceInUseException
@@ -213,6 +217,7 @@ impl ErrorCode {
             | Self::ExportNotFoundException
             | Self::ExportConflictException
             | Self::ImportNotFoundException
+            | Self::GlobalTableNotFoundException
             | Self::ImportConflictException
             | Self::DuplicateItemException
             | Self::ResourceInUseException
@@ -263,6 +268,7 @@ impl ErrorCode {
             | Self::ExportNotFoundException
             | Self::ExportConflictException
             | Self::ImportNotFoundException
+            | Self::GlobalTableNotFoundException
             | Self::ImportConflictException
             | Self::DuplicateItemException
             | Self::ResourceInUseException
@@ -308,6 +314,7 @@ impl ErrorCode {
             | Self::ExportNotFoundException
             | Self::ExportConflictException
             | Self::ImportNotFoundException
+            | Self::GlobalTableNotFoundException
             | Self::ImportConflictException
             | Self::DuplicateItemException
             | Self::ResourceInUseException

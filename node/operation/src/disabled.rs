@@ -1,0 +1,218 @@
+//! Describe and List of features that cannot be enabled here. They answer as the service does where the feature was never used: tools
+//! that read all settings of a table stop at an error.
+
+use serde::de::MapAccess;
+use stator_catalog::Catalog;
+use stator_model::limits::{NAME_CHARS, NAME_CHARS_LEAST};
+use stator_protocol::{ApiError, JsonKind, Scope, Shape, parse, read_members};
+
+use crate::constraint::Violations;
+use crate::permission::Resource;
+use crate::table::{ARN_CHARS, loaded};
+use crate::{Reply, ServiceInfo, TableReference};
+
+/// An operation on such a feature.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum DisabledOperation {
+    /// DescribeContributorInsights.
+    DescribeContributorInsights,
+    /// ListContributorInsights.
+    ListContributorInsights,
+    /// DescribeKinesisStreamingDestination.
+    DescribeKinesisStreamingDestination,
+    /// DescribeGlobalTable.
+    DescribeGlobalTable,
+    /// DescribeGlobalTableSettings.
+    DescribeGlobalTableSettings,
+    /// ListGlobalTables.
+    ListGlobalTables,
+    /// DescribeTableReplicaAutoScaling.
+    DescribeTableReplicaAutoScaling,
+    /// DescribeBulkOperation.
+    DescribeBulkOperation,
+    /// ListBulkOperations.
+    ListBulkOperations,
+}
+
+/// The body of any request, as it was read.
+#[derive(Default)]
+struct Members {
+    table: Option<String>,
+    index: Option<String>,
+    global_table: Option<String>,
+    start: Option<String>,
+    region: Option<String>,
+    arn: Option<String>,
+    limit: Option<i64>,
+    most: Option<i64>,
+    token: Option<String>,
+}
+
+impl Shape for Members {
+    fn mismatch(found: JsonKind) -> String {
+        found.instead_of_structure("Request")
+    }
+
+    fn from_object<'de, A: MapAccess<'de>>(object: A, scope: &Scope) -> Result<Self, A::Error> {
+        let mut it = Self::default();
+        read_members(object, scope, |name, member| match name {
+            "TableName" => member.set(&mut it.table),
+            "IndexName" => member.set(&mut it.index),
+            "GlobalTableName" => member.set(&mut it.global_table),
+            "ExclusiveStartGlobalTableName" => member.set(&mut it.start),
+            "RegionName" => member.set(&mut it.region),
+            "BulkOperationArn" => member.set(&mut it.arn),
+            "Limit" => member.set(&mut it.limit),
+            "MaxResults" => member.set(&mut it.most),
+            "NextToken" => member.set(&mut it.token),
+            _ => member.ignore(),
+        })?;
+        Ok(it)
+    }
+}
+
+/// A request, checked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Input {
+    /// DescribeContributorInsights, of a table or its index.
+    Insights(TableReference, Option<String>),
+    /// DescribeKinesisStreamingDestination.
+    Kinesis(TableReference),
+    /// DescribeTableReplicaAutoScaling.
+    ReplicaScaling(TableReference),
+    /// DescribeGlobalTable, with the name.
+    GlobalTable(String),
+    /// DescribeGlobalTableSettings, with the name.
+    GlobalTableSettings(String),
+    /// DescribeBulkOperation, with the ARN.
+    BulkOperation(String),
+    /// Any list: its member in the reply, and the table that it is about.
+    List(&'static str, Option<TableReference>),
+}
+
+impl Input {
+    /// Reads and checks a body.
+    pub(crate) fn parse(operation: DisabledOperation, body: &[u8]) -> Result<Self, ApiError> {
+        let it: Members = parse(body)?;
+        let mut violations = Violations::new();
+        let input = match operation {
+            DisabledOperation::DescribeContributorInsights => {
+                let index = name(&mut violations, "indexName", it.index);
+                Self::Insights(TableReference::of_tables(it.table)?, index)
+            }
+            DisabledOperation::ListContributorInsights => {
+                violations.at_most("maxResults", it.most.unwrap_or(1), 100);
+                let table = it.table.map(|table| TableReference::of_tables(Some(table)));
+                Self::List("ContributorInsightsSummaries", table.transpose()?)
+            }
+            DisabledOperation::DescribeKinesisStreamingDestination => {
+                Self::Kinesis(TableReference::of_tables(it.table)?)
+            }
+            DisabledOperation::DescribeGlobalTable => {
+                Self::GlobalTable(global_table(&mut violations, it.global_table))
+            }
+            DisabledOperation::DescribeGlobalTableSettings => {
+                Self::GlobalTableSettings(global_table(&mut violations, it.global_table))
+            }
+            DisabledOperation::ListGlobalTables => {
+                name(&mut violations, "exclusiveStartGlobalTableName", it.start);
+                violations.at_least("limit", it.limit.unwrap_or(1), 1);
+                Self::List("GlobalTables", None)
+            }
+            DisabledOperation::DescribeTableReplicaAutoScaling => {
+                Self::ReplicaScaling(TableReference::of_tables(it.table)?)
+            }
+            DisabledOperation::DescribeBulkOperation => {
+                let arn = violations.required("bulkOperationArn", it.arn);
+                arn.iter()
+                    .for_each(|arn| violations.length("bulkOperationArn", arn, 37, ARN_CHARS));
+                Self::BulkOperation(arn.unwrap_or_default())
+            }
+            DisabledOperation::ListBulkOperations => {
+                violations.at_least("maxResults", it.most.unwrap_or(1), 1);
+                violations.at_most("maxResults", it.most.unwrap_or(1), 25);
+                Self::List("BulkOperationsSummaryList", None)
+            }
+        };
+        violations.finish()?;
+        if matches!(input, Self::List(..)) && it.token.is_some_and(|token| !token.is_empty()) {
+            return Err(ApiError::validation("NextToken is not one that a page has returned"));
+        }
+        Ok(input)
+    }
+
+    /// What it needs permission for.
+    pub(crate) fn resource(&self) -> Resource<'_> {
+        match self {
+            Self::Insights(table, index) => Resource::of_page(table.name(), index.as_deref()),
+            Self::Kinesis(table) | Self::ReplicaScaling(table) => Resource::Table(table.name()),
+            Self::GlobalTable(_)
+            | Self::GlobalTableSettings(_)
+            | Self::BulkOperation(_)
+            | Self::List(..) => Resource::None,
+        }
+    }
+
+    pub(crate) fn reply(
+        &self,
+        catalog: &Catalog,
+        service: &ServiceInfo,
+    ) -> Result<Reply, ApiError> {
+        let find =
+            |table: &TableReference| table.local_name(service).map(|name| loaded(catalog, name));
+        let existing =
+            |table| find(table)?.ok_or_else(|| ApiError::named_table_not_found(table.name()));
+        match self {
+            Self::Insights(table, index) => {
+                let table = existing(table)?;
+                if let Some(index) = index
+                    && table.global_indexes.iter().all(|it| it.name != *index)
+                {
+                    return Err(ApiError::index_not_found(index, &table.name));
+                }
+                Ok(Reply::object(|body| {
+                    body.member("TableName").text(&table.name);
+                    index.iter().for_each(|index| body.member("IndexName").text(index));
+                    body.member("ContributorInsightsStatus").text("DISABLED");
+                }))
+            }
+            Self::Kinesis(table) => {
+                let table = existing(table)?;
+                Ok(Reply::object(|body| {
+                    body.member("TableName").text(&table.name);
+                    body.member("KinesisDataStreamDestinations").array(|_| {});
+                }))
+            }
+            Self::ReplicaScaling(table) => Err(match find(table)?.and_then(|it| it.global()) {
+                None => ApiError::replicas_not_found(table.name()),
+                // Replicas may be auto-scaled, so "disabled" could be false.
+                Some(_) => ApiError::validation(
+                    "DescribeTableReplicaAutoScaling of a global table is not supported by this server yet: use \
+                     DescribeScalableTargets of Application Auto Scaling",
+                ),
+            }),
+            Self::GlobalTable(name) => {
+                Err(ApiError::global_table_not_found("Global table not found: ", name))
+            }
+            Self::GlobalTableSettings(name) => Err(ApiError::global_table_not_found("", name)),
+            Self::BulkOperation(arn) => Err(ApiError::resource_not_found(arn)),
+            Self::List(member, table) => {
+                table.as_ref().map(existing).transpose()?;
+                Ok(Reply::object(|body| body.member(member).array(|_| {})))
+            }
+        }
+    }
+}
+
+fn global_table(violations: &mut Violations, given: Option<String>) -> String {
+    let given = violations.required("globalTableName", given);
+    name(violations, "globalTableName", given).unwrap_or_default()
+}
+
+/// Notes what is wrong with the name of a table or index.
+fn name(violations: &mut Violations, path: &str, given: Option<String>) -> Option<String> {
+    given.inspect(|name| {
+        violations.length(path, name, NAME_CHARS_LEAST, NAME_CHARS);
+        violations.name_pattern(path, name);
+    })
+}
