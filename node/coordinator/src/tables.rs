@@ -190,6 +190,7 @@ const fn depends_on_tables(request: &Request) -> bool {
             | Look::GetResourcePolicy(_)
             | Look::ListStreams(_)
             | Look::Disabled(_)
+            | Look::GetResources(_)
             | Look::Transfer(_)
             | Look::Scaling(_),
         )

@@ -12,8 +12,8 @@ use crate::streams::list_streams;
 
 use crate::{
     DescribedTable, Operation, Reply, ServiceInfo, TableReference, describe_endpoints,
-    describe_limits, describe_time_to_live, disabled, list_tags_of_resource, refusal, scaling,
-    tag_resource, transfer, untag_resource, update_table, update_time_to_live,
+    describe_limits, describe_time_to_live, disabled, get_resources, list_tags_of_resource,
+    refusal, scaling, tag_resource, transfer, untag_resource, update_table, update_time_to_live,
 };
 
 /// A request that a look at the catalog answers.
@@ -27,6 +27,8 @@ pub enum Look {
     DescribeTimeToLive(describe_time_to_live::Input),
     /// ListTagsOfResource.
     ListTagsOfResource(list_tags_of_resource::Input),
+    /// GetResources.
+    GetResources(get_resources::Input),
     /// ListStreams.
     ListStreams(list_streams::Input),
     /// GetResourcePolicy.
@@ -61,6 +63,7 @@ impl Look {
             }
             Self::ListStreams(input) => Reply::ListStreams(input.reply(catalog, service, now)),
             Self::GetResourcePolicy(target) => target.reply(catalog, service)?,
+            Self::GetResources(input) => input.reply(catalog, service),
             Self::Disabled(input) => input.reply(catalog, service)?,
             Self::Transfer(input) => input.reply(catalog, service)?,
             Self::Scaling(input) => input.reply(catalog, service)?,

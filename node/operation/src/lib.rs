@@ -35,6 +35,7 @@ pub mod expire_item;
 mod expressions;
 pub mod feed;
 pub mod get_item;
+pub mod get_resources;
 mod global_index;
 mod index_keys;
 mod items;
@@ -183,6 +184,8 @@ pub enum Operation {
     GetShardIterator,
     /// GetRecords.
     GetRecords,
+    /// GetResources, of the Resource Groups Tagging API.
+    GetResources,
     /// One on exports or imports.
     Transfer(TransferOperation),
     /// One of Application Auto Scaling.
@@ -676,6 +679,13 @@ pub const OPERATIONS: &[OperationSpec] = &[
         kind: Kind::Control,
         action: "dynamodb:ListBulkOperations",
     },
+    OperationSpec {
+        operation: Operation::GetResources,
+        service: Service::Tagging,
+        name: "GetResources",
+        kind: Kind::Control,
+        action: "tag:GetResources",
+    },
 ];
 
 impl OperationSpec {
@@ -683,7 +693,7 @@ impl OperationSpec {
     pub const fn label(&self) -> &'static str {
         match self.service {
             Service::DynamoDb | Service::Streams => self.name,
-            Service::Scaling => self.action,
+            Service::Scaling | Service::Tagging => self.action,
         }
     }
 }
@@ -730,6 +740,7 @@ mod tests {
                 Service::DynamoDb => ("DynamoDB_20120810", "dynamodb"),
                 Service::Streams => ("DynamoDBStreams_20120810", "dynamodb"),
                 Service::Scaling => ("AnyScaleFrontendService", "application-autoscaling"),
+                Service::Tagging => ("ResourceGroupsTaggingAPI_20170126", "tag"),
             };
             assert_eq!(named(&format!("{service}.{}", spec.name)), Ok(spec.operation));
             let action = if spec.kind == Kind::Statement { "PartiQL*" } else { spec.name };

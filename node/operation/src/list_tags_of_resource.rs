@@ -70,15 +70,18 @@ pub struct Output {
 impl Output {
     /// Writes the body.
     pub fn write_json(&self, writer: &mut JsonWriter) {
-        writer.object(|reply| {
-            reply.member("Tags").array(|list| {
-                for (key, value) in self.tags.iter() {
-                    list.object(|tag| {
-                        tag.member("Key").text(key);
-                        tag.member("Value").text(value);
-                    });
-                }
-            });
-        });
+        writer.object(|reply| write_tags(&self.tags, reply));
     }
+}
+
+/// Writes the member `Tags`.
+pub(crate) fn write_tags(tags: &Tags, object: &mut JsonWriter) {
+    object.member("Tags").array(|list| {
+        for (key, value) in tags.iter() {
+            list.object(|tag| {
+                tag.member("Key").text(key);
+                tag.member("Value").text(value);
+            });
+        }
+    });
 }

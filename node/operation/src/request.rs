@@ -16,9 +16,9 @@ use crate::transaction::{self, transact_get_items, transact_write_items};
 use crate::{
     Alteration, BackupChange, BackupLook, ItemRequest, Look, Operation, StreamRequest, Written,
     batch_get_item, batch_write_item, create_table, delete_item, delete_table, describe_endpoints,
-    describe_limits, describe_table, describe_time_to_live, disabled, get_item, list_tables,
-    list_tags_of_resource, put_item, query, scaling, scan, tag_resource, transfer, untag_resource,
-    update_item, update_table, update_time_to_live,
+    describe_limits, describe_table, describe_time_to_live, disabled, get_item, get_resources,
+    list_tables, list_tags_of_resource, put_item, query, scaling, scan, tag_resource, transfer,
+    untag_resource, update_item, update_table, update_time_to_live,
 };
 
 /// What a body asked for, checked by every rule that needs no table.
@@ -172,6 +172,9 @@ impl Request {
             Operation::Scaling(operation) => scaling::parse(operation, body)?,
             Operation::Disabled(operation) => {
                 Self::Look(Look::Disabled(disabled::Input::parse(operation, body)?))
+            }
+            Operation::GetResources => {
+                Self::Look(Look::GetResources(get_resources::Input::parse(body)?))
             }
             Operation::GetRecords => {
                 Self::Stream(StreamRequest::GetRecords(get_records::Input::parse(body)?))

@@ -9,6 +9,7 @@ pub(crate) const fn of(service: Service) -> &'static [&'static str] {
         Service::DynamoDb => DYNAMODB,
         Service::Streams => &[],
         Service::Scaling => SCALING,
+        Service::Tagging => TAGGING,
     }
 }
 
@@ -17,6 +18,17 @@ const SCALING: &[&str] = &[
     "DescribeScalingActivities",
     "GetPredictiveScalingForecast",
     "PutScheduledAction",
+];
+
+const TAGGING: &[&str] = &[
+    "DescribeReportCreation",
+    "GetComplianceSummary",
+    "GetTagKeys",
+    "GetTagValues",
+    "ListRequiredTags",
+    "StartReportCreation",
+    "TagResources",
+    "UntagResources",
 ];
 
 const DYNAMODB: &[&str] = &[

@@ -56,6 +56,11 @@ impl ApiError {
         Self::new(ErrorCode::ValidationException, message)
     }
 
+    /// A request that the rules of the Resource Groups Tagging API refuse.
+    pub fn invalid_parameter(message: impl Into<Message>) -> Self {
+        Self::new(ErrorCode::InvalidParameterException, message)
+    }
+
     /// A JSON value of the wrong kind.
     pub fn serialization(message: impl Into<Message>) -> Self {
         Self::new(ErrorCode::SerializationException, message)

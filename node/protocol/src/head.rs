@@ -16,7 +16,7 @@ pub enum ContentType {
     AmzJson,
     /// `application/json`.
     Json,
-    /// `application/x-amz-json-1.1`, which only Application Auto Scaling speaks.
+    /// `application/x-amz-json-1.1`, which only the services beside DynamoDB speak.
     AmzJson11,
 }
 
@@ -31,9 +31,10 @@ impl ContentType {
             .or((!has_body).then_some(Self::AmzJson))
     }
 
-    /// The content type of a request to Application Auto Scaling, from its headers for the type and the target.
-    pub fn of_scaling(header: Option<&str>, target: Option<&str>) -> Option<Self> {
-        Some(Self::AmzJson11).filter(|it| it.is_named(header) && Target::is_of_scaling(target))
+    /// The content type of a request to a service beside DynamoDB, from its headers for the type and the target.
+    pub fn of_other_service(header: Option<&str>, target: Option<&str>) -> Option<Self> {
+        Some(Self::AmzJson11)
+            .filter(|it| it.is_named(header) && Target::other_service(target).is_some())
     }
 
     fn is_named(self, header: Option<&str>) -> bool {
@@ -66,6 +67,8 @@ pub enum Service {
     Streams,
     /// `AnyScaleFrontendService`: Application Auto Scaling.
     Scaling,
+    /// `ResourceGroupsTaggingAPI_20170126`.
+    Tagging,
 }
 
 /// `X-Amz-Target`, taken apart.
@@ -89,6 +92,7 @@ impl<'a> Target<'a> {
             "DynamoDB_20120810" => Service::DynamoDb,
             "DynamoDBStreams_20120810" => Service::Streams,
             "AnyScaleFrontendService" => Service::Scaling,
+            "ResourceGroupsTaggingAPI_20170126" => Service::Tagging,
             _ => return Err(ApiError::unknown_operation()),
         };
         if operation.is_empty() || operation.contains('.') {
@@ -97,9 +101,13 @@ impl<'a> Target<'a> {
         Ok(Self { service, operation })
     }
 
-    /// Whether the header names Application Auto Scaling.
-    pub(crate) fn is_of_scaling(header: Option<&'a str>) -> bool {
-        Self::parse(header).is_ok_and(|target| target.service == Service::Scaling)
+    /// If the header names a service beside DynamoDB: the name for which SDKs sign requests to it.
+    pub(crate) fn other_service(header: Option<&'a str>) -> Option<&'static str> {
+        match Self::parse(header).ok()?.service {
+            Service::DynamoDb | Service::Streams => None,
+            Service::Scaling => Some("application-autoscaling"),
+            Service::Tagging => Some("tagging"),
+        }
     }
 }
 

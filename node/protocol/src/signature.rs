@@ -28,9 +28,7 @@ mod tests;
 
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 const SERVICE: &str = "dynamodb";
-/// The name for which SDKs sign requests to Application Auto Scaling.
-const SCALING: &str = "application-autoscaling";
-/// The same for the Security Token Service.
+/// The name for which SDKs sign requests to the Security Token Service.
 const STS: &str = "sts";
 const TOKEN: &str = "x-amz-security-token";
 const END: &str = "aws4_request";
@@ -312,12 +310,12 @@ impl<'a> Claim<'a> {
         if !regions.is_empty() && regions.iter().all(|region| region != in_region) {
             wrong += &format!("Credential should be scoped to a valid region, not '{in_region}'. ");
         }
-        let is_scaling =
-            || service == SCALING && Target::is_of_scaling(request.text("x-amz-target"));
+        let other = || Target::other_service(request.text("x-amz-target"));
         let is_of_sts = request.headers.iter().all(|(name, _)| *name != "x-amz-target")
             && is_form(request.text("content-type"));
         let wanted = if is_of_sts { STS } else { SERVICE };
-        if service != wanted && !is_scaling() {
+        if service != wanted && other() != Some(service) {
+            let wanted = other().unwrap_or(wanted);
             wrong += &format!("Credential should be scoped to correct service: '{wanted}'. ");
         }
         if end != END {

@@ -12,7 +12,7 @@ use stator_e2e::wait::eventually;
 
 use super::{LIMIT, SIGNED, Sidecar, cluster, get};
 use crate::client_tls::programs;
-use crate::clients::output_with;
+use crate::clients::{client_programs, output_of, output_with, repository};
 
 const SHOP: (&str, &str) = ("shop-application", "the-secret-of-the-shop");
 const DENIED: &str = "AccessDeniedException";
@@ -133,4 +133,30 @@ async fn only_programs_of_this_host_that_mean_to_use_dynamodb_are_answered() {
     let second = Sidecar::at(Site::of_sidecar(&sidecar.node.endpoint()), "").await;
     let reply = second.call("GetItem", &get(1).1).await;
     assert!(reply.is_error(DENIED, "is a sidecar"), "{reply:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn boto3_finds_tables_by_their_tags_at_a_node_and_through_a_sidecar_if_it_may() {
+    let (mut cluster, files) = (cluster(3, "").await, Provider::new());
+    cluster.put_access_key(SHOP).await;
+    let sidecar = Sidecar::with_key(&cluster, SHOP, "").await;
+    let (python, script) =
+        (client_programs().join("python"), repository().join("e2e/clients/inventory.py"));
+    let run = async |task: &str, endpoint: String| {
+        output_of(&python, &[&script.to_string_lossy(), task], &endpoint, SHOP).await;
+    };
+    let allow = async |actions: &[&str]| {
+        let statement = json!({"Effect": "Allow", "Action": actions, "Resource": "*"});
+        let policy = json!({"Version": "2012-10-17", "Statement": statement});
+        let file = files.save("policy.json", &policy.to_string());
+        cluster.admin(0, &format!("access-key set {} --policy {}", SHOP.0, file.display())).await;
+    };
+    let node = |at: usize| format!("http://{}", cluster.addresses()[at]);
+    run("create", node(0)).await;
+    allow(&["tag:GetResources", "dynamodb:Describe*"]).await;
+    run("find", sidecar.node.endpoint()).await;
+    run("find", node(1)).await;
+    allow(&["dynamodb:Get*", "dynamodb:List*", "dynamodb:DescribeTable"]).await;
+    run("denied", node(0)).await;
+    cluster.assert_sound();
 }

@@ -181,6 +181,7 @@ fn of_look(look: &Look) -> Resource<'_> {
             (None, listed) => listed.map_or(Resource::None, table),
         },
         Look::DescribeLimits(_)
+        | Look::GetResources(_)
         | Look::DescribeEndpoints(_)
         | Look::ListStreams(_)
         | Look::Scaling(_) => Resource::None,

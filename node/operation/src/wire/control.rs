@@ -112,6 +112,7 @@ impl Operation {
             | Self::DescribeBackup
             | Self::ListBackups
             | Self::Disabled(_)
+            | Self::GetResources
             | Self::DescribeLimits
             | Self::DescribeEndpoints
             | Self::PutItem

@@ -27,7 +27,7 @@ pub(super) struct RefusalMessage {
 }
 
 /// The codes by their numbers, counted from 1.
-const CODES: [ErrorCode; 40] = [
+const CODES: [ErrorCode; 41] = [
     ErrorCode::ValidationException,
     ErrorCode::SerializationException,
     ErrorCode::UnknownOperationException,
@@ -68,6 +68,7 @@ const CODES: [ErrorCode; 40] = [
     ErrorCode::ExpiredTokenException,
     ErrorCode::PolicyNotFoundException,
     ErrorCode::GlobalTableNotFoundException,
+    ErrorCode::InvalidParameterException,
 ];
 
 /// A number that no code loses when the catalogue grows.
@@ -113,6 +114,7 @@ const fn number(code: ErrorCode) -> u32 {
         ErrorCode::ExpiredTokenException => 38,
         ErrorCode::PolicyNotFoundException => 39,
         ErrorCode::GlobalTableNotFoundException => 40,
+        ErrorCode::InvalidParameterException => 41,
     }
 }
 

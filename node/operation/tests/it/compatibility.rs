@@ -170,8 +170,11 @@ fn every_parameter_of_the_api_is_read() {
 #[test]
 fn the_list_of_the_api_has_every_operation_that_is_built_and_every_difference_its_place() {
     let listed: Vec<_> = api().collect();
-    // docs/auto-scaling.md lists those of Application Auto Scaling.
-    for spec in OPERATIONS.iter().filter(|spec| spec.service != Service::Scaling) {
+    // docs/auto-scaling.md lists those of Application Auto Scaling, and docs/tags.md that of the Tagging API.
+    for spec in OPERATIONS
+        .iter()
+        .filter(|spec| matches!(spec.service, Service::DynamoDb | Service::Streams))
+    {
         let is_it = |listed: &str| {
             let target = Target::parse(Some(listed)).expect("a target");
             (target.service, target.operation) == (spec.service, spec.name)

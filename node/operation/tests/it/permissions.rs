@@ -5,9 +5,9 @@ use std::sync::Mutex;
 
 use stator_catalog::Catalog;
 use stator_operation::permission::{Demand, Guard, Judge, Resource};
-use stator_operation::{OPERATIONS, OperationSpec, Request, ServiceInfo, TableKeys};
+use stator_operation::{OPERATIONS, Request, ServiceInfo, TableKeys};
 use stator_policy::{DEFAULT_ACCOUNT, Holder, Kind, Policy};
-use stator_protocol::{ApiError, Service};
+use stator_protocol::ApiError;
 
 use crate::session;
 
@@ -50,11 +50,6 @@ impl Guard for Recorder {
         resources.insert(kind.to_owned());
         Ok(())
     }
-}
-
-/// As the page and the sessions have it.
-fn name(spec: &OperationSpec) -> &'static str {
-    if spec.service == Service::Scaling { spec.action } else { spec.name }
 }
 
 fn documented() -> BTreeMap<String, Needs> {
@@ -105,15 +100,15 @@ fn each_operation_demands_what_the_page_says() {
     for spec in OPERATIONS {
         let recorder = Recorder::default();
         let judge = Judge { catalog: &catalog, service: &service, guard: &recorder };
-        let bodies = requests.iter().filter(|(of, _)| of == name(spec));
+        let bodies = requests.iter().filter(|(of, _)| of == spec.label());
         for request in
             bodies.filter_map(|(_, body)| Request::parse(spec.operation, body.as_bytes()).ok())
         {
             judge.control(spec.operation, &request).expect("all is allowed");
         }
-        let (demanded, written) = (recorder.0.into_inner().ok(), documented.remove(name(spec)));
+        let (demanded, written) = (recorder.0.into_inner().ok(), documented.remove(spec.label()));
         if demanded != written {
-            wrong.push(format!("{} demands {demanded:?}, not {written:?}", name(spec)));
+            wrong.push(format!("{} demands {demanded:?}, not {written:?}", spec.label()));
         }
     }
     assert!(wrong.is_empty() && documented.is_empty(), "{wrong:#?} {documented:?}");

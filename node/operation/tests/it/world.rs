@@ -210,8 +210,9 @@ impl World {
         let is_of_streams =
             |spec: &OperationSpec| (spec.service, spec.name) == (Service::Streams, operation);
         let api = if OPERATIONS.iter().any(is_of_streams) { "DynamoDBStreams" } else { "DynamoDB" };
-        let target = match operation.strip_prefix("application-autoscaling:") {
-            Some(operation) => format!("AnyScaleFrontendService.{operation}"),
+        let target = match operation.split_once(':') {
+            Some(("tag", operation)) => format!("ResourceGroupsTaggingAPI_20170126.{operation}"),
+            Some((_, operation)) => format!("AnyScaleFrontendService.{operation}"),
             None => format!("{api}_20120810.{operation}"),
         };
         let operation = Operation::from_target(Target::parse(Some(&target))?)?;

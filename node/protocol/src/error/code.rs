@@ -79,6 +79,8 @@ pub enum ErrorCode {
     TrimmedDataAccessException,
     /// No such target or policy: what Application Auto Scaling answers.
     ObjectNotFoundException,
+    /// A request that the Resource Groups Tagging API refuses.
+    InvalidParameterException,
     /// The node failed. What became of a write is unknown.
     InternalServerError,
     /// The node cannot answer now.
@@ -141,6 +143,7 @@ impl ErrorCode {
             Self::ExpiredIteratorException => "ExpiredIteratorException",
             Self::TrimmedDataAccessException => "TrimmedDataAccessException",
             Self::ObjectNotFoundException => "ObjectNotFoundException",
+            Self::InvalidParameterException => "InvalidParameterException",
             Self::InternalServerError => "InternalServerError",
             Self::ServiceUnavailable => "ServiceUnavailable",
         }
@@ -161,6 +164,7 @@ impl ErrorCode {
             | Self::ServiceUnavailable => "com.amazon.coral.service",
             Self::ThrottlingException => "com.amazon.coral.availability",
             Self::ObjectNotFoundException => "com.amazonaws.applicationautoscaling",
+            Self::InvalidParameterException => "com.amazonaws.resourcegroupstaggingapi",
             Self::ResourceNotFoundException
             | Self::TableNotFoundException
             | Self::PolicyNotFoundException
@@ -232,6 +236,7 @@ impl ErrorCode {
             | Self::ExpiredIteratorException
             | Self::TrimmedDataAccessException
             | Self::ObjectNotFoundException
+            | Self::InvalidParameterException
             | Self::ThrottlingException => 400,
             Self::InternalServerError => 500,
             Self::ServiceUnavailable => 503,
@@ -280,6 +285,7 @@ impl ErrorCode {
             | Self::ExpiredIteratorException
             | Self::TrimmedDataAccessException
             | Self::ObjectNotFoundException
+            | Self::InvalidParameterException
             | Self::ItemCollectionSizeLimitExceededException => false,
         }
     }
@@ -291,7 +297,8 @@ impl ErrorCode {
             | Self::TransactionCanceledException
             | Self::TransactionInProgressException
             | Self::IdempotentParameterMismatchException
-            | Self::ObjectNotFoundException => TextKey::Upper,
+            | Self::ObjectNotFoundException
+            | Self::InvalidParameterException => TextKey::Upper,
             Self::UnknownOperationException => TextKey::None,
             Self::ValidationException
             | Self::MissingAuthenticationTokenException

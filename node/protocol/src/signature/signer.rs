@@ -4,9 +4,7 @@ use hmac::Mac as _;
 use stator_model::UnixMillis;
 
 use super::stamp::Stamp;
-use super::{
-    ALGORITHM, BodyHash, END, Received, SCALING, SERVICE, Signed, SigningKey, TOKEN, to_digits,
-};
+use super::{ALGORITHM, BodyHash, END, Received, SERVICE, Signed, SigningKey, TOKEN, to_digits};
 use crate::Target;
 
 /// An access key that signs requests to `POST /`.
@@ -39,8 +37,7 @@ impl Signer {
         all.sort_unstable();
         let names = all.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(";");
         let request = Received { path: "/", query: None, headers: &all };
-        let is_scaling = Target::is_of_scaling(request.text("x-amz-target"));
-        let service = if is_scaling { SCALING } else { SERVICE };
+        let service = Target::other_service(request.text("x-amz-target")).unwrap_or(SERVICE);
         let scope = format!("{}/{region}/{service}/{END}", date.get(..8).unwrap_or_default());
         self.key.take_if(|(known, _)| *known != scope);
         let derive = || (scope.clone(), SigningKey::derive(&self.secret, &scope));

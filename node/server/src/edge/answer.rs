@@ -190,9 +190,10 @@ impl<S: Service> Edge<S> {
 
     async fn post(self: &Arc<Self>, request: Received<'_>, record: &mut Record<'_>) -> Reply {
         let declared = request.head.single(Field::ContentType);
-        let of_scaling = || ContentType::of_scaling(declared, request.head.single(Field::Target));
+        let of_other =
+            || ContentType::of_other_service(declared, request.head.single(Field::Target));
         let content_type = ContentType::negotiate(declared, !request.body.is_empty());
-        let Some(content_type) = content_type.or_else(of_scaling) else { return not_found() };
+        let Some(content_type) = content_type.or_else(of_other) else { return not_found() };
         match self.run(request, record).await {
             Ok(body) => Reply {
                 body,

@@ -137,7 +137,7 @@ async fn answer(sidecar: &Arc<Sidecar>, bodies: &Bodies, request: Request<Incomi
     let (headers, target) = (&head.headers, single(&head.headers, TARGET));
     let declared = single(headers, CONTENT_TYPE);
     let content_type = ContentType::negotiate(declared, true)
-        .or_else(|| ContentType::of_scaling(declared, target));
+        .or_else(|| ContentType::of_other_service(declared, target));
     let refuse =
         |error: ApiError| dress(&error.into(), content_type.unwrap_or(ContentType::AmzJson));
     // Before it is refused: else the application could meet a closed connection, and never see why.
