@@ -1,5 +1,6 @@
 //! Every reader of untrusted bytes, under a fuzzer: request bodies, expressions, numbers,
-//! items, records on disk, manifests, request heads, files of imports.
+//! items, records on disk, manifests, request heads, files of imports, policies, temporary credentials, messages between
+//! regions, and what a sidecar reads.
 //!
 //! A [`Target`] feeds an input to one of them through its public surface and asserts what must hold of
 //! whatever comes out. A [`Meter`] runs targets and holds each input to bounds: memory in proportion to

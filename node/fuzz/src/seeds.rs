@@ -8,7 +8,10 @@ use std::path::{Path, PathBuf};
 use stator_operation::Kind;
 
 use crate::Target;
-use crate::targets::{costs, expressions, heads, imports, log, records, requests, values};
+use crate::targets::{
+    costs, credentials, expressions, heads, imports, log, policies, records, regions, requests,
+    sidecar, values,
+};
 
 mod session;
 
@@ -43,6 +46,14 @@ pub enum Seeds {
     Imports,
     /// Written here.
     Costs,
+    /// The cases of `e2e/iam`.
+    Policies,
+    /// Written here.
+    Credentials,
+    /// What a region encodes.
+    Regions,
+    /// Written here, and reads in the sessions of `node/operation`.
+    Sidecar,
 }
 
 /// Longer test data is left out: what makes it long is shown by inputs that are stretched.
@@ -69,6 +80,10 @@ pub fn of(target: &Target) -> io::Result<Vec<Vec<u8>>> {
         Seeds::Heads => heads::seeds(),
         Seeds::Imports => imports::seeds(),
         Seeds::Costs => costs::seeds(),
+        Seeds::Policies => policies::seeds()?,
+        Seeds::Credentials => credentials::seeds(),
+        Seeds::Regions => regions::seeds(),
+        Seeds::Sidecar => sidecar::seeds()?,
     };
     seeds.retain(|seed| seed.len() <= LONGEST);
     seeds.sort();
@@ -86,7 +101,7 @@ pub fn words(inputs: &[Vec<u8>]) -> BTreeSet<Vec<u8>> {
 }
 
 /// The folder of all crates of the node.
-fn node() -> PathBuf {
+pub(crate) fn node() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
@@ -103,11 +118,11 @@ pub(crate) fn sessions(of: &str, folders: &[&str]) -> io::Result<Vec<String>> {
     found.iter().map(fs::read_to_string).collect()
 }
 
-fn contents(files: &[PathBuf]) -> io::Result<Vec<Vec<u8>>> {
+pub(crate) fn contents(files: &[PathBuf]) -> io::Result<Vec<Vec<u8>>> {
     files.iter().map(fs::read).collect()
 }
 
-fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
+pub(crate) fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();

@@ -193,6 +193,34 @@ pub static TARGETS: &[Target] = &[
         seeds: Seeds::Costs,
         memory: Memory { base: 4 * MIB, each: 0 },
     },
+    Target {
+        name: "policies",
+        about: "policies of callers and of tables: read, stored, and asked about a request",
+        run: targets::policies::decide,
+        seeds: Seeds::Policies,
+        memory: Memory { base: 256 * KIB, each: 256 },
+    },
+    Target {
+        name: "credentials",
+        about: "forms of STS, web identity tokens, key sets and session tokens",
+        run: targets::credentials::assume,
+        seeds: Seeds::Credentials,
+        memory: Memory { base: 128 * KIB, each: 256 },
+    },
+    Target {
+        name: "regions",
+        about: "messages between regions, with their descriptions of tables and their items",
+        run: targets::regions::read,
+        seeds: Seeds::Regions,
+        memory: Memory { base: 256 * KIB, each: 512 },
+    },
+    Target {
+        name: "sidecar",
+        about: "requests through a sidecar, and the answers, routes and frames of nodes",
+        run: targets::sidecar::read,
+        seeds: Seeds::Sidecar,
+        memory: STATEMENTS,
+    },
 ];
 
 impl Target {

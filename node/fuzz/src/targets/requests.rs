@@ -12,7 +12,7 @@ use crate::seeds::{expand, sessions};
 use crate::world::World;
 
 /// Requests of an input that are looked at.
-const MOST: usize = 12;
+pub(super) const MOST: usize = 12;
 
 /// A table that is there before.
 struct Table {
@@ -88,7 +88,7 @@ fn play(input: &[u8], kind: Kind) {
 }
 
 /// The tables and items that are there before an input.
-fn world() -> World {
+pub(super) fn world() -> World {
     thread_local! {
         static WORLD: OnceCell<World> = const { OnceCell::new() };
     }
