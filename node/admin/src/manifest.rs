@@ -21,6 +21,7 @@ pub const KIND: &str = "Table";
 /// Other kinds of the same group and version.
 const OTHER_KINDS: &[&str] = &[
     "NodePool",
+    "AccessKey",
     "ObjectStore",
     "Backup",
     "BackupSchedule",
