@@ -107,12 +107,17 @@ impl Input {
         }
     }
 
-    /// The service checks this before it looks for a source in another region. Here none is found after that.
+    /// Refuses a source in another region, with the error of the service if that has one.
     fn check_region(&self, is_local: bool) -> Result<(), ApiError> {
-        if is_local || self.overrides.has_encryption() {
-            return Ok(());
+        match (is_local, self.overrides.has_encryption()) {
+            (true, _) => Ok(()),
+            (false, false) => Err(invalid_request(
+                "sseSpecificationOverride must be provided for cross-region restores",
+            )),
+            (false, true) => Err(ApiError::validation(
+                "A restore from another region is not supported by this server yet",
+            )),
         }
-        Err(invalid_request("sseSpecificationOverride must be provided for cross-region restores"))
     }
 
     /// The new table, if this is its source.
