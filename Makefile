@@ -62,7 +62,7 @@ packages: optimized ## Make a wheel and an archive of the programs in target/pac
 	@$(STAGE) packages .ci/packages target/packages target/optimized
 
 .PHONY: accept
-accept: clients optimized ## Run the tests at the counts of acceptance and write docs/evidence.md
+accept: clients optimized ## Run the tests at the counts of acceptance and write docs/internals/evidence.md
 	@.ci/accept
 
 .PHONY: soak
@@ -75,11 +75,11 @@ fuzz: ## Fuzz readers of foreign bytes, guided by coverage, each for MINUTES=5
 	@.ci/fuzz each $(MINUTES)
 
 .PHONY: bench
-bench: ## Measure the optimised node against bare programs and write docs/BENCHMARKS.md
+bench: ## Measure the optimised node against bare programs and write docs/reference/BENCHMARKS.md
 	@$(STAGE) build .ci/optimize
 	@$(STAGE) peer .ci/dynoxide
 	@$(STAGE) bench cargo run --release --locked --quiet -p stator-bench -- run \
-	  --node target/optimized/stator-node --page docs/BENCHMARKS.md
+	  --node target/optimized/stator-node --page docs/reference/BENCHMARKS.md
 
 PROFILE ?= dev
 .PHONY: cluster

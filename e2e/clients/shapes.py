@@ -19,7 +19,7 @@ NEVER_FOUND = {
     "DescribeGlobalTableSettings",
     "DescribeTableReplicaAutoScaling",
 }
-OPERATIONS = pathlib.Path(__file__).parents[2] / "docs" / "compatibility.md"
+OPERATIONS = pathlib.Path(__file__).parents[2] / "docs" / "reference" / "compatibility.md"
 
 
 def watch(client):

@@ -1,4 +1,4 @@
-//! How much a test does, and what it leaves behind for `docs/evidence.md`.
+//! How much a test does, and what it leaves behind for `docs/internals/evidence.md`.
 
 use std::env;
 use std::fmt::Display;

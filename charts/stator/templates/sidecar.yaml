@@ -1,4 +1,4 @@
-{{- /* The API server itself adds the sidecar to pods, so that they start while no operator runs. See docs/sidecar.md. */}}
+{{- /* The API server itself adds the sidecar to pods, so that they start while no operator runs. See docs/guides/sidecar.md. */}}
 
 {{- /* A value of YAML as an expression of CEL. A text that begins with `=` is one already. */}}
 {{- define "stator.cel" -}}

@@ -112,10 +112,10 @@ pub(crate) async fn run_drill_with_own_nodes(page: &str, printed: &str, port: u1
 
 #[tokio::test]
 async fn the_restore_drill_works_as_it_stands() {
-    run_drill("docs/restore-drill.md", "$DeletedTableBackup").await;
+    run_drill("docs/operations/restore-drill.md", "$DeletedTableBackup").await;
 }
 
 #[tokio::test]
 async fn the_example_of_transactions_works_as_it_stands() {
-    run_drill("docs/transactions.md", "ConditionalCheckFailed").await;
+    run_drill("docs/guides/transactions.md", "ConditionalCheckFailed").await;
 }

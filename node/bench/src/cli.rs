@@ -53,7 +53,7 @@ enum Command {
 const EXAMPLES: &str = "\
 Examples:
   stator-bench run --quick                 # short turns, to see large changes
-  stator-bench run                         # docs/BENCHMARKS.md (make bench): over an hour
+  stator-bench run                         # docs/reference/BENCHMARKS.md (make bench): over an hour
   stator-bench run read-cpu scan           # two figures
   stator-bench run --full memory start     # a million items
   stator-bench versus ../before/stator-node  # this build beside an older one

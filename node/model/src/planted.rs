@@ -2,7 +2,7 @@
 //!
 //! Each breaks one rule, at the place where that rule is kept: there stands [`planted!`](crate::planted!) with
 //! its name. Only builds with debug assertions have them, and there only a thread that has [armed](arm) one.
-//! The simulator arms each in turn and must find it; what it found is in `docs/planted-defects.md`.
+//! The simulator arms each in turn and must find it; what it found is in `docs/internals/planted-defects.md`.
 
 use std::cell::Cell;
 

@@ -1,4 +1,4 @@
-//! What a request needs permission for: its [`Demand`]s, each an action on a resource. docs/permissions.md lists them.
+//! What a request needs permission for: its [`Demand`]s, each an action on a resource. docs/guides/permissions.md lists them.
 //!
 //! IMPORTANT: a request about items is judged against the very catalog that it is then validated against. Without its table no
 //! partition key is known, and `ForAllValues` holds for no values.

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use crate::{DEFAULT_ACCOUNT, Malformed};
 
-/// A condition key. docs/permissions.md says what each means.
+/// A condition key. docs/guides/permissions.md says what each means.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "their names are those of AWS")]
 pub enum Key {

@@ -1,4 +1,4 @@
-//! What sidecars and nodes say to each other beyond the API: four headers and two operations. docs/sidecar.md says what they are for.
+//! What sidecars and nodes say to each other beyond the API: four headers and two operations. docs/guides/sidecar.md says what they are for.
 //!
 //! IMPORTANT: a sidecar lives as long as its pod, so every version must work with every other. Words at the end of a header and members of
 //! JSON that are not known are passed over.

@@ -87,7 +87,7 @@ Then, with any access key:
   aws dynamodb list-tables --endpoint-url http://127.0.0.1:8000 --region us-east-1";
 
 const SERVE_EXAMPLES: &str = r#"A configuration with all that a node needs. It may also have advertise, tls, region, account, acceptedRegions, memory, repair,
-streams, globalIndexes, intervals, maxStalenessMillis and shutdownDelaySeconds: docs/configuration.md says what they mean.
+streams, globalIndexes, intervals, maxStalenessMillis and shutdownDelaySeconds: docs/reference/configuration.md says what they mean.
   cluster:
     id: "00112233445566778899aabbccddeeff"    # any, the same for all nodes
     initialNodes: [node-0, node-1, node-2]

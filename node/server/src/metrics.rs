@@ -1,4 +1,4 @@
-//! The metrics of a node, for Prometheus. `docs/metrics.md` lists every family.
+//! The metrics of a node, for Prometheus. `docs/reference/metrics.md` lists every family.
 //!
 //! This file has the families `stator_server_`. The log, the store and the replicas have a file each.
 //! Labels are enums, so that the number of series is limited. The only exception is the name of a table,

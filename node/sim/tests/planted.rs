@@ -1,6 +1,6 @@
 //! Defects made on purpose: each is armed in turn, and a check must find it, or the simulator proves nothing.
 //!
-//! `docs/planted-defects.md` says which check found which. It is written here, and it is where the search
+//! `docs/internals/planted-defects.md` says which check found which. It is written here, and it is where the search
 //! begins: with the run that found the defect last. What a seed does moves with the program; where that run
 //! finds nothing any more, the search goes on through all seeds.
 //!
@@ -195,7 +195,8 @@ fn search_all(page: &str, defects: &[Defect]) -> Vec<Finding> {
 
 #[test]
 fn every_planted_defect_is_found() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/planted-defects.md");
+    let path =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/internals/planted-defects.md");
     let page = std::fs::read_to_string(&path).unwrap_or_default();
     let only = std::env::var("STATOR_PLANTED").ok();
     let is_wanted =

@@ -7,7 +7,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
 };
 
 /// Its path in the repository.
-pub(super) const PATH: &str = "docs/reference.md";
+pub(super) const PATH: &str = "docs/reference/kinds.md";
 
 /// The fields below it are those of every pod.
 const OF_PODS: &str = "spec.template.spec.";
@@ -15,8 +15,8 @@ const OF_PODS: &str = "spec.template.spec.";
 const HEAD: &str = "\
 # Reference
 
-Every field of every kind, with its type as `kubectl explain` has it. [kubernetes.md](kubernetes.md),
-[backups-on-kubernetes.md](backups-on-kubernetes.md) and [global-tables-on-kubernetes.md](global-tables-on-kubernetes.md) show how they are
+Every field of every kind, with its type as `kubectl explain` has it. [kubernetes.md](../start/kubernetes.md),
+[backups-on-kubernetes.md](../operations/backups-on-kubernetes.md) and [global-tables-on-kubernetes.md](../operations/global-tables-on-kubernetes.md) show how they are
 used. Only the operator writes to `status`, and it never writes to `spec`.
 
 This page is generated from the definitions by `cargo run -p stator-operator --bin crdgen`.

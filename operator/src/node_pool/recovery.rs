@@ -1,4 +1,4 @@
-//! Goes on without a majority, by the procedure "Most disks are gone" of docs/operations.md.
+//! Goes on without a majority, by the procedure "Most disks are gone" of docs/operations/nodes.md.
 //!
 //! [`loss`] finds out whether that is needed, and [`steps`] says what comes next. This module does it. Nothing begins before the
 //! annotation [`ACCEPTED`] names the very nodes that are gone, so one that stays in Git accepts no later loss. How far it is stands in

@@ -33,7 +33,7 @@ pub(super) fn mismatch(source: Option<&RestoreSource>, there: &api::Table) -> Op
     });
     let text = format!(
         "restoreFrom is not carried out: the table {} exists, and {past}. To keep it, remove restoreFrom; to replace it, delete the \
-         table: docs/backups-on-kubernetes.md, \"Roll a table back\"",
+         table: docs/operations/backups-on-kubernetes.md, \"Roll a table back\"",
         there.name
     );
     Some(Verdict::stalled(Reason::NotRestored, text))

@@ -10,7 +10,7 @@ use crate::namespace::{Namespace, in_namespace, table};
 use crate::pool::nodes;
 use crate::step::step;
 
-const MANUAL: &str = include_str!("../../../../docs/sidecar.md");
+const MANUAL: &str = include_str!("../../../../docs/guides/sidecar.md");
 
 /// Makes a database with these fields of its pool, with the table `notes`, and a role for pods that may use it.
 pub(crate) async fn database(namespace: &Namespace, pool: Value) {

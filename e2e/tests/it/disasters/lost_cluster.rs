@@ -116,5 +116,6 @@ async fn tables_come_back_with_their_settings_and_what_does_not_is_named() {
 
 #[tokio::test]
 async fn the_drill_of_30_tables_works_as_it_stands() {
-    run_drill_with_own_nodes("docs/lost-cluster.md", "different counters: 1", 8000).await;
+    run_drill_with_own_nodes("docs/operations/lost-cluster.md", "different counters: 1", 8000)
+        .await;
 }

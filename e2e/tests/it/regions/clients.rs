@@ -21,5 +21,5 @@ async fn boto3_manages_replicas_unmodified() {
 
 #[tokio::test]
 async fn the_failover_of_the_manual_works_as_it_stands() {
-    run_drill_with_own_nodes("docs/global-tables.md", "does not answer", 8001).await;
+    run_drill_with_own_nodes("docs/guides/global-tables.md", "does not answer", 8001).await;
 }

@@ -147,7 +147,7 @@ async fn own_writes_are_seen_by_the_next_read_of_any_kind() {
         assert_eq!(sidecar.ok("GetItem", &consistent).await.age, None);
         assert_eq!(sidecar.ok("TransactGetItems", &transaction).await.age, None);
     }
-    let manual = fs::read_to_string(repository().join("docs/sidecar.md")).unwrap();
+    let manual = fs::read_to_string(repository().join("docs/guides/sidecar.md")).unwrap();
     for line in sidecar.metrics().await.lines() {
         let name = line.strip_prefix("# TYPE stator_sidecar_").and_then(|it| it.split(' ').next());
         assert!(

@@ -1,4 +1,4 @@
-//! What is compatible with the service, and which test says so: `docs/compatibility.md` is generated here
+//! What is compatible with the service, and which test says so: `docs/reference/compatibility.md` is generated here
 //! and compared. `STATOR_REWRITE=1` writes the page anew.
 //!
 //! The page has three parts. Which parameters of which operations work is asked of the operations
@@ -170,7 +170,7 @@ fn every_parameter_of_the_api_is_read() {
 #[test]
 fn the_list_of_the_api_has_every_operation_that_is_built_and_every_difference_its_place() {
     let listed: Vec<_> = api().collect();
-    // docs/auto-scaling.md lists those of Application Auto Scaling, and docs/tags.md that of the Tagging API.
+    // docs/operations/auto-scaling.md lists those of Application Auto Scaling, and docs/guides/tags.md that of the Tagging API.
     for spec in OPERATIONS
         .iter()
         .filter(|spec| matches!(spec.service, Service::DynamoDb | Service::Streams))
@@ -211,7 +211,7 @@ fn every_rule_has_its_place_and_every_citation_its_rule() {
 
 #[test]
 fn the_page_says_what_works() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/compatibility.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/compatibility.md");
     let page = std::fs::read_to_string(&path).expect("the page exists");
     let at = page.find(BEGIN).expect("the page has a generated part");
     let generated = generate();

@@ -1,4 +1,4 @@
-//! The table of actions and resources in docs/permissions.md, against what the requests of all sessions demand.
+//! The table of actions and resources in docs/guides/permissions.md, against what the requests of all sessions demand.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -11,7 +11,7 @@ use stator_protocol::ApiError;
 
 use crate::session;
 
-const PAGE: &str = include_str!("../../../../docs/permissions.md");
+const PAGE: &str = include_str!("../../../../docs/guides/permissions.md");
 
 /// What no session has: they are of one region.
 const MORE: [(&str, &str); 2] = [

@@ -1,4 +1,4 @@
-//! `docs/configuration.md`: a page with every field that the configuration has, made from the types.
+//! `docs/reference/configuration.md`: a page with every field that the configuration has, made from the types.
 
 use std::path::Path;
 
@@ -11,7 +11,7 @@ const HEAD: &str = "\
 # Configuration of a node
 
 Every field of the file that `stator-node serve --config FILE` reads. It is YAML; a field that is not known is refused with its line.
-[operations.md](operations.md) shows such files at work, and what to do with `${NAME}` in them.
+[nodes.md](../operations/nodes.md) shows such files at work, and what to do with `${NAME}` in them.
 
 This page is made from the types by `STATOR_REWRITE=1 cargo test -p stator-server --lib reference`.
 
@@ -49,7 +49,7 @@ fn kind(field: &Value) -> String {
 
 #[test]
 fn the_reference_has_every_field() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/configuration.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/configuration.md");
     let page = page();
     assert!(page.contains("| `globalIndexes.maxLag` |"), "{page}");
     if std::env::var_os("STATOR_REWRITE").is_some_and(|value| value == "1") {

@@ -1,4 +1,4 @@
-//! The metrics of `stator-node sidecar`. `docs/sidecar.md` lists them. None names a table: every pod may read them.
+//! The metrics of `stator-node sidecar`. `docs/guides/sidecar.md` lists them. None names a table: every pod may read them.
 
 use prometheus::process_collector::ProcessCollector;
 use prometheus::{

@@ -1,4 +1,4 @@
-//! What a scrape of a running node shows, and that `docs/metrics.md` says so.
+//! What a scrape of a running node shows, and that `docs/reference/metrics.md` says so.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -167,7 +167,7 @@ fn the_page_lists_every_metric() {
         let labels = labels.collect::<Vec<_>>().join(", ");
         writeln!(table, "| `{name}` | {kind} | {labels} | {help} |").expect("memory");
     }
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/metrics.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/metrics.md");
     let page = std::fs::read_to_string(&path).expect("the page exists");
     let at = page.find("| name |").expect("the page has a table");
     if std::env::var_os("STATOR_REWRITE").is_some() {

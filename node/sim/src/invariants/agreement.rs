@@ -3,7 +3,7 @@
 //! byte, and one of them serves.
 //!
 //! Reference: Ongaro, "Consensus: Bridging Theory and Practice", 2014, figure 3.2: election safety, log
-//! matching, state machine safety; docs/ARCHITECTURE.md, "What must stay true".
+//! matching, state machine safety; docs/internals/ARCHITECTURE.md, "What must stay true".
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};

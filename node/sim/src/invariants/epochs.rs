@@ -2,7 +2,7 @@
 //! partition as the operator saw it, perhaps on a node that lags behind. If it is carried out, the partition was
 //! still in that epoch, and is in no later one than the next.
 //!
-//! Reference: docs/ARCHITECTURE.md, "The life of an operator's command".
+//! Reference: docs/internals/ARCHITECTURE.md, "The life of an operator's command".
 
 use std::sync::{Arc, Mutex, PoisonError};
 

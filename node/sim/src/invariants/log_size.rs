@@ -2,7 +2,7 @@
 //! durable, it keeps no more than a few segments, and the directory no more than those, two spares, and
 //! a few blocks.
 //!
-//! Reference: stator-log, `Log::release`; docs/adr/0002.
+//! Reference: stator-log, `Log::release`; docs/internals/adr/0002.
 
 use crate::violation::{Verdict, ensure};
 

@@ -2,7 +2,7 @@
 //! keyspaces. A reused prefix would show the old tablet's leftovers as a new table's items. Only what is split off
 //! a partition begins in its tablet.
 //!
-//! Reference: docs/ARCHITECTURE.md, "What must stay true": ids are minted once.
+//! Reference: docs/internals/ARCHITECTURE.md, "What must stay true": ids are minted once.
 
 use std::collections::BTreeSet;
 

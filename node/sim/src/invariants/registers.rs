@@ -7,7 +7,7 @@
 //!
 //! What eventually consistent reads may see says [`staleness`](super::staleness).
 //!
-//! Reference: docs/ARCHITECTURE.md, "The life of a write", "The life of a read"; Herlihy and Wing,
+//! Reference: docs/internals/ARCHITECTURE.md, "The life of a write", "The life of a read"; Herlihy and Wing,
 //! "Linearizability", 1990.
 
 use std::collections::BTreeMap;

@@ -6,7 +6,7 @@
 //! - Once all messages have arrived, an answer that a leader watches has every write.
 //! - A counter is never above the writes that were acknowledged, or of which that is not known.
 //!
-//! Reference: docs/sidecar.md.
+//! Reference: docs/guides/sidecar.md.
 
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 //! the first key of another. A replica whose log has a committed split opens the child before a snapshot replaces its tablet. An index that lacks
 //! items of a parent waits for its planned child, too.
 //!
-//! Reference: docs/adr/0013.
+//! Reference: docs/internals/adr/0013.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -6,7 +6,7 @@
 //!
 //! That holds whichever node answers, whatever clocks do and whichever was stopped or cut off meanwhile.
 //!
-//! Reference: docs/ARCHITECTURE.md, "The life of a read".
+//! Reference: docs/internals/ARCHITECTURE.md, "The life of a read".
 
 use std::collections::BTreeMap;
 use std::time::Duration;

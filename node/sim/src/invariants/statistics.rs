@@ -3,7 +3,7 @@
 //! of partitions that were one, their sum does. Entries applied twice or half would show. That every item lies within
 //! the range of its partition says [`garbage`](super::garbage).
 //!
-//! Reference: docs/adr/0005.
+//! Reference: docs/internals/adr/0005.
 
 use std::collections::BTreeMap;
 

@@ -13,7 +13,7 @@ use crate::node_pool::observed::{Cluster, Disk, Observed};
 
 /// Where a user reads how to get a disk back that the cluster needs.
 const WAY_BACK: &str =
-    "docs/kubernetes.md, \"Deleted claims that are needed\", says how to get them back";
+    "docs/start/kubernetes.md, \"Deleted claims that are needed\", says how to get them back";
 
 /// See the module.
 #[derive(Default)]

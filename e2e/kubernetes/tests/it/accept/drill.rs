@@ -10,7 +10,8 @@ const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 /// The blocks of the drill in this language, joined.
 fn blocks(language: &str) -> String {
-    let page = fs::read_to_string(format!("{REPOSITORY}/docs/lost-cluster-on-kubernetes.md"));
+    let page =
+        fs::read_to_string(format!("{REPOSITORY}/docs/operations/lost-cluster-on-kubernetes.md"));
     let (page, mark) = (page.expect("it is there"), format!("{language} drill\n"));
     page.split("```").filter_map(|block| block.strip_prefix(&mark)).collect()
 }

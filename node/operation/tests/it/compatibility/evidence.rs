@@ -52,12 +52,12 @@ impl Evidence {
             let test = test_name(file, after)
                 .unwrap_or_else(|| panic!("{file}:{}: the citation stands above no test", at + 1));
             for name in names.split(", ") {
-                let link = format!("[{test}](../{file})");
+                let link = format!("[{test}](../../{file})");
                 self.citations.entry(name.to_owned()).or_default().insert(link);
             }
         }
         if is_session(file) {
-            let link = format!("[{}](../{file})", session_name(file));
+            let link = format!("[{}](../../{file})", session_name(file));
             let texts =
                 lines.iter().flat_map(|line| answered(line).into_iter().chain(of_members(line)));
             self.answers.extend(texts.map(|text| (text, link.clone())));
