@@ -2,11 +2,9 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
-
-use rustix::fs::OFlags;
 
 use crate::codec::disk_length;
 use crate::error::Error;
@@ -214,9 +212,7 @@ struct Direct {
 impl Direct {
     /// `None` where the file system does not know it, such as one in memory.
     fn open(path: &Path) -> Option<Self> {
-        let flags = OFlags::DIRECT.bits().cast_signed();
-        let file = OpenOptions::new().read(true).write(true).custom_flags(flags).open(path).ok()?;
-        let direct = Self { file, aligned: Mutex::default() };
+        let direct = Self { file: open_direct(path)?, aligned: Mutex::default() };
         // Some say so only when they are asked for a block.
         direct.with_room(DIRECT_BLOCK, |room| direct.file.read_at(room, 0)).ok()?;
         Some(direct)
@@ -238,6 +234,18 @@ impl Direct {
         let begin = room.as_ptr().align_offset(DIRECT_BLOCK);
         run(room.get_mut(begin..begin.saturating_add(length)).unwrap_or_default())
     }
+}
+
+#[cfg(all(target_os = "linux", not(portable)))]
+fn open_direct(path: &Path) -> Option<File> {
+    use std::os::unix::fs::OpenOptionsExt as _;
+    let flags = rustix::fs::OFlags::DIRECT.bits().cast_signed();
+    OpenOptions::new().read(true).write(true).custom_flags(flags).open(path).ok()
+}
+
+#[cfg(any(not(target_os = "linux"), portable))]
+const fn open_direct(_: &Path) -> Option<File> {
+    None
 }
 
 impl LogFile for RealFile {

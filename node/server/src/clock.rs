@@ -14,9 +14,10 @@ use rustix::time::{ClockId, clock_gettime};
 use stator_model::UnixMillis;
 
 /// Goes on while the machine sleeps.
-#[cfg(target_os = "linux")]
+#[cfg(all(target_os = "linux", not(portable)))]
 const SLEEPLESS: ClockId = ClockId::Boottime;
-#[cfg(not(target_os = "linux"))]
+/// That of macOS does.
+#[cfg(any(not(target_os = "linux"), portable))]
 const SLEEPLESS: ClockId = ClockId::Monotonic;
 
 /// Milliseconds since the Unix epoch by the host's wall clock; 0 if the host believes that it is

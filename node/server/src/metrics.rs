@@ -20,7 +20,6 @@ mod subscribers;
 use std::sync::Arc;
 use std::time::Duration;
 
-use prometheus::process_collector::ProcessCollector;
 use prometheus::proto::{Counter, MetricFamily};
 use prometheus::{
     Encoder, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge,
@@ -122,14 +121,21 @@ pub(crate) struct NodeMetrics {
     pub(crate) registry: Registry,
 }
 
+/// A registry with the metrics of the process, which only Linux has.
+fn new_registry() -> prometheus::Result<Registry> {
+    let registry = Registry::new();
+    #[cfg(all(target_os = "linux", not(portable)))]
+    registry.register(Box::new(prometheus::process_collector::ProcessCollector::for_self()))?;
+    Ok(registry)
+}
+
 impl Metrics {
     /// Registers the families of the server and of the process in a new registry.
     ///
     /// # Errors
     /// If two families have one name, which is a mistake in this file.
     pub fn new() -> prometheus::Result<Self> {
-        let registry = Registry::new();
-        registry.register(Box::new(ProcessCollector::for_self()))?;
+        let registry = new_registry()?;
         let requests = IntCounterVec::new(
             Opts::new("stator_server_requests_total", "Answered requests on the client port."),
             &["operation", "outcome"],

@@ -16,6 +16,10 @@ const STRETCH: Duration = Duration::from_micros(300);
 /// Has the calling thread, and those that it starts, give way where there is not enough for all: to threads that a
 /// small request passes through. What others do takes milliseconds at a stretch, and a request passes through four threads.
 pub(crate) fn give_way() {
+    // Elsewhere the priority is that of the whole process.
+    if cfg!(any(not(target_os = "linux"), portable)) {
+        return;
+    }
     // Than the process as it was started, which may give way to others itself.
     let given = getpriority_process(Some(getpid()));
     let less = given.and_then(|it| setpriority_process(None, (it + BACKGROUND_NICENESS).min(19)));

@@ -59,6 +59,7 @@ mod room;
 mod sealed;
 mod search;
 mod spin;
+#[cfg(all(target_os = "linux", not(portable)))]
 mod spread;
 mod tables;
 mod upkeep;
@@ -91,6 +92,7 @@ pub struct FjallEngine {
     backlog: backlog::Backlog,
     pace: Arc<pace::Pace>,
     _upkeep: upkeep::Upkeep,
+    #[cfg(all(target_os = "linux", not(portable)))]
     _spread: Option<spread::Spread>,
     db: Database,
 }

@@ -1,6 +1,5 @@
 //! The metrics of `stator-node sidecar`. `docs/guides/sidecar.md` lists them. None names a table: every pod may read them.
 
-use prometheus::process_collector::ProcessCollector;
 use prometheus::{
     Encoder as _, Histogram, IntCounter, IntCounterVec, IntGauge, Opts, Registry, TextEncoder,
 };
@@ -27,8 +26,7 @@ pub(crate) struct SidecarMetrics {
 
 impl SidecarMetrics {
     pub(crate) fn new() -> prometheus::Result<Self> {
-        let registry = Registry::new();
-        registry.register(Box::new(ProcessCollector::for_self()))?;
+        let registry = super::new_registry()?;
         let family = |name: &str, help: &str, labels: &[&str]| {
             let family = IntCounterVec::new(Opts::new(name, help), labels)?;
             registry.register(Box::new(family.clone())).map(|()| family)

@@ -23,8 +23,9 @@ use crate::turns::{Apart, threads, threads_apart};
 const ABANDON_TIME: Duration = Duration::from_secs(1);
 /// Files that the process may have open beside its connections: segments, tables, threads.
 const FILES_RESERVED: u64 = 2_000;
-/// More open files than this are of no use.
-const FILES_WANTED: u64 = 1_048_576;
+/// More open files than this are of no use. macOS names no maximum, and may refuse more than its `OPEN_MAX`.
+const FILES_WANTED: u64 =
+    if cfg!(all(target_os = "linux", not(portable))) { 1_048_576 } else { 10_240 };
 
 /// An address, and what the option or field is called that chooses another.
 pub(super) type Named = (&'static str, SocketAddr);

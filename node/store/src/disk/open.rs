@@ -18,7 +18,7 @@ use super::overdue::{self, Overdue};
 use super::pace::Pace;
 use super::sealed::{self, Note};
 use super::upkeep::Upkeep;
-use super::{FjallEngine, backlog, fresh, gate, memory, reclaim, spread};
+use super::{FjallEngine, backlog, fresh, gate, memory, reclaim};
 use crate::error::EngineFailure;
 use crate::journal::CheckedJournals;
 use crate::{Error, KEYSPACES, Result, journal};
@@ -127,8 +127,8 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
             options.memtable()
         }
     };
-    let folders = keyspaces.iter().map(|keyspace| keyspace.path().join("tables"));
-    let spread = spread::Spread::start(folders);
+    #[cfg(all(target_os = "linux", not(portable)))]
+    let spread = super::spread::Spread::start(keyspaces.iter().map(|it| it.path().join("tables")));
     let memory = memory::Bound(options.write_buffer);
     let (search, poisoned) = (Arc::default(), Arc::new(AtomicBool::new(false)));
     let backlog = backlog::Backlog::start(backlog::Work {
@@ -158,6 +158,7 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
         backlog: backlog.map_err(|error| Error::io("opening", path, error))?,
         pace,
         _upkeep: upkeep.map_err(|error| Error::io("opening", path, error))?,
+        #[cfg(all(target_os = "linux", not(portable)))]
         _spread: spread,
         db,
     };

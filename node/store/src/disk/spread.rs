@@ -4,7 +4,7 @@
 //! The sync of the log stands in the same queue, and clients wait for that one. Here a table is synced whenever it has grown
 //! by [`STEP`], so that nothing waits for more at once.
 //!
-//! Nothing rests on this: what goes wrong here costs time, and fjall syncs every table itself in any case.
+//! Nothing rests on this: what goes wrong here costs time, and fjall syncs every table itself in any case. Only Linux has it.
 
 use std::collections::HashMap;
 use std::ffi::OsStr;

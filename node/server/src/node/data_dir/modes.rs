@@ -20,7 +20,7 @@ const OTHERS: u32 = 0o007;
 
 /// What this process makes from now on is for its owner alone.
 pub fn make_private() {
-    rustix::process::umask(Mode::from_raw_mode(GROUP_AND_OTHERS));
+    rustix::process::umask(Mode::RWXG | Mode::RWXO);
 }
 
 /// Takes from others what they may do in a directory, and says so if there was anything.
