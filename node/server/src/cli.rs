@@ -29,9 +29,9 @@ pub use sidecar::{Endpoint, Sidecar};
 /// The data directory unless the command line names another.
 const DEFAULT_DATA: &str = "./stator-data";
 
-/// A storage node of Stator, the DynamoDB-compatible database.
+/// Stator, a database with the API of Amazon DynamoDB
 #[derive(Debug, Parser)]
-#[command(name = "stator-node", version, about, propagate_version = true)]
+#[command(name = "stator-node", version, propagate_version = true, after_help = FIRST_STEP)]
 pub struct Cli {
     /// The command.
     #[command(subcommand)]
@@ -41,17 +41,19 @@ pub struct Cli {
 /// The commands of `stator-node`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Run a cluster of one node, or of several, in this process, for development and tests
+    /// Run a database for development and tests
     ///
-    /// Speaks the DynamoDB API over plain HTTP and accepts any credentials, hence on loopback only.
-    /// What is acknowledged is on disk, and is there again at the next start with the same --data.
+    /// It accepts any credentials, so it listens on loopback only. Acknowledged writes are on disk, and are there again at
+    /// the next start with the same --data.
     #[command(after_help = EXAMPLES)]
     Dev(Box<Dev>),
-    /// Run one node of a cluster of several
+    /// Run one node of a cluster
     ///
-    /// The nodes that the configuration names form the cluster once all of them run; each then answers for
-    /// all. What is acknowledged is on the disks of a majority. Clients are served over plain HTTP, and have to
-    /// sign with an access key of the cluster: `stator-node admin access-key put` makes the first.
+    /// The initial nodes of the configuration form the cluster once all of them run. Any node answers any request, and
+    /// acknowledged writes are on the disks of a majority. Clients sign with an access key: `stator-node admin access-key put`
+    /// makes the first. They use plain HTTP unless `clientTls` is set.
+    ///
+    /// Decide on `encryption` before the first start: it cannot be added to a data directory later.
     #[command(after_help = SERVE_EXAMPLES)]
     Serve(Serve),
     /// Run beside an application, as its endpoint: sends each request to the right node, and caches reads
@@ -75,6 +77,9 @@ pub enum Command {
     Version,
 }
 
+const FIRST_STEP: &str =
+    "Start with `stator-node dev`, and set the endpoint of your AWS SDK to http://localhost:8000.";
+
 const EXAMPLES: &str = "\
 Examples:
   stator-node dev
@@ -86,8 +91,8 @@ Examples:
 Then, with any access key:
   aws dynamodb list-tables --endpoint-url http://127.0.0.1:8000 --region us-east-1";
 
-const SERVE_EXAMPLES: &str = r#"A configuration with all that a node needs. It may also have advertise, tls, region, account, acceptedRegions, memory, repair,
-streams, globalIndexes, intervals, maxStalenessMillis and shutdownDelaySeconds: docs/reference/configuration.md says what they mean.
+const SERVE_EXAMPLES: &str = r#"The least that a configuration needs is below. docs/reference/configuration.md has all other fields, such as tls, clientTls,
+encryption and audit.
   cluster:
     id: "00112233445566778899aabbccddeeff"    # any, the same for all nodes
     initialNodes: [node-0, node-1, node-2]
@@ -145,10 +150,10 @@ pub struct Dev {
     #[arg(long, requires = "manifests")]
     pub manifests_seed_only: bool,
 
-    /// Answer changes of tables before they are done, and read global indexes as they are: as the service does
+    /// Let changes of tables and global indexes take time, as in DynamoDB
     ///
-    /// Without it a table serves once CreateTable or UpdateTable is answered and is gone once DeleteTable is, and a
-    /// global index has all that was written before it is read, so that tests need not wait.
+    /// Without it tests need not wait: CreateTable, UpdateTable and DeleteTable are done when they are answered, and a global
+    /// index has all earlier writes when it is read.
     #[arg(long)]
     pub eventual: bool,
 
@@ -175,8 +180,7 @@ pub struct Dev {
     #[arg(long, default_value = stator_policy::DEFAULT_ACCOUNT, value_parser = account)]
     pub account: String,
 
-    /// Listen on addresses that other machines can reach, although anybody there may then read and
-    /// change everything
+    /// Listen on addresses that other machines can reach. Every client there may then read and change everything
     #[arg(long, env = "STATOR_DEV_INSECURE_LISTEN_ANYWHERE")]
     pub insecure_listen_anywhere: bool,
 
@@ -189,6 +193,14 @@ pub struct Dev {
     /// The server of --object-store, if that is not the cloud's: http://127.0.0.1:8333
     #[arg(long, value_name = "URL", requires = "object_store")]
     pub object_store_endpoint: Option<String>,
+
+    /// What is printed on stdout once the database serves
+    #[arg(long, value_enum, default_value_t = ReadyFormat::Text)]
+    pub ready_format: ReadyFormat,
+
+    /// Stop when the process that started this one has ended, such as a test runner that was killed
+    #[arg(long)]
+    pub exit_with_parent: bool,
 
     /// How log lines on stderr look. RUST_LOG chooses which ones there are (default: info)
     #[arg(long, value_enum, default_value_t = LogFormat::Text)]
@@ -225,6 +237,15 @@ pub enum LogFormat {
     /// For people.
     Text,
     /// One JSON object a line.
+    Json,
+}
+
+/// How `dev` says that it serves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum ReadyFormat {
+    /// The addresses, and commands to try.
+    Text,
+    /// One line with endpoint, admin, region, account, caBundle, tables, nodes and pid.
     Json,
 }
 

@@ -1,13 +1,14 @@
-//! What a person sees who started the server.
+//! What the server prints once it serves: for a person, or for a program.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 
+use serde_json::json;
 use stator_admin::DeclaredTable;
 use stator_model::{KeyAttribute, KeyType};
 use stator_operation::OPERATIONS;
 
-use crate::cli::{Dev, Storage};
+use crate::cli::{Dev, ReadyFormat, Storage};
 use crate::config::Config;
 
 /// Names of tables that are shown; a person wants to see that they are there, not all of them.
@@ -23,6 +24,21 @@ pub(crate) fn greeting(
 ) -> String {
     let scheme = authority.map_or("http", |_| "https");
     let Some(((client, admin), others)) = nodes.split_first() else { return String::new() };
+    if options.ready_format == ReadyFormat::Json {
+        let url = |scheme, address: &SocketAddr| format!("{scheme}://{}", reachable(*address));
+        let node = |(client, admin): &(SocketAddr, SocketAddr)| json!({"endpoint": url(scheme, client), "admin": url("http", admin)});
+        let line = json!({
+            "endpoint": url(scheme, client),
+            "admin": url("http", admin),
+            "region": options.region,
+            "account": options.account,
+            "caBundle": authority.map(absolute),
+            "tables": tables.iter().map(|table| &table.name).collect::<Vec<_>>(),
+            "nodes": nodes.iter().map(node).collect::<Vec<_>>(),
+            "pid": std::process::id(),
+        });
+        return line.to_string();
+    }
     let mut lines = ports((scheme, *client), ("http", *admin), &options.storage());
     lines.extend((1..).zip(others).map(|(at, (client, admin))| {
         format!("node-{at} {scheme}://{client} is the same database, admin http://{admin}")

@@ -19,6 +19,7 @@ mod around;
 mod cluster;
 mod dev_certificate;
 mod member;
+mod parent;
 mod sidecar;
 mod signals;
 
@@ -162,6 +163,9 @@ fn dev(options: &Dev) -> Result<(), StartError> {
     if let Some((option, address)) = options.exposed() {
         return Err(StartError::Exposed { option, address });
     }
+    if options.exit_with_parent {
+        parent::exit_with_parent().map_err(StartError::Threads)?;
+    }
     let mut manifests = Manifests::read(options.manifests.clone(), options.manifests_seed_only)?;
     let tls = DevCertificate::of(options)?;
     if options.nodes > 1 {
@@ -268,6 +272,8 @@ fn write_logs(format: LogFormat, audits: bool) {
         false => format!("{}=off,{chosen}", audit::TARGET),
     });
     let logs = tracing_subscriber::fmt().with_writer(io::stderr).with_env_filter(filter);
+    // Else a closed pipe would be reported on that pipe, by a panic.
+    let logs = logs.log_internal_errors(false);
     // These fail only if there is a logger or a subscriber already, which then was set on purpose.
     let _ = stator_store::disk::set_logger(LogTracer::new());
     let _ = match format {

@@ -4,6 +4,7 @@ mod admin;
 mod bodies;
 mod cluster;
 mod declared;
+mod embedded;
 mod hostile;
 mod lifetime;
 mod lives;
