@@ -83,7 +83,7 @@ pub struct Config {
     /// `host:port` of peer ports to begin with. A name may stand for several nodes.
     #[serde(default)]
     pub seeds: Vec<String>,
-    /// How nodes and operators prove who they are. May be absent on loopback only.
+    /// Mutual TLS between nodes, and for the admin API. It may be absent only if `listen.peer` and `listen.admin` are on loopback.
     pub tls: Option<Tls>,
     /// TLS for clients. They speak plain HTTP if absent.
     pub client_tls: Option<ClientTls>,
@@ -119,8 +119,7 @@ pub struct Config {
     /// How much memory the store takes: a share of what there is, if absent.
     #[serde(default)]
     pub memory: Memory,
-    /// For how long a node that is asked to end serves on as if nothing was, but for `/readyz`: load balancers
-    /// send it new connections until they have seen that. 5, if absent.
+    /// For how long a node serves after SIGTERM while `/readyz` fails, so that load balancers can notice. 5, if absent.
     #[serde(default = "shutdown_delay_seconds")]
     pub shutdown_delay_seconds: u16,
 }
@@ -145,7 +144,7 @@ pub struct Cluster {
 pub struct Node {
     /// Its name, a DNS name.
     pub name: String,
-    /// Where it can fail together with others; empty if that is not known.
+    /// Its failure domain, such as a rack or an availability zone. Replicas are spread over zones.
     #[serde(default)]
     pub zone: String,
     /// The NodePool that it belongs to: `default`, if absent.
@@ -194,7 +193,7 @@ pub struct Tls {
     pub key: PathBuf,
     /// The certificates of the authority that all nodes are signed by.
     pub authority: PathBuf,
-    /// Whether `/metrics`, too, answers only who shows one of the cluster. They name tables.
+    /// Whether `/metrics` needs a client certificate too: metrics have the names of tables. False if absent.
     #[serde(default)]
     pub protect_metrics: bool,
 }

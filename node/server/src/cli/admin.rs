@@ -47,7 +47,7 @@ pub struct Admin {
 /// The commands of an operator.
 #[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
 pub enum AdminCommand {
-    /// Show how the cluster is
+    /// Show the health of the cluster
     Status,
     /// List the nodes
     Nodes,
@@ -68,7 +68,7 @@ pub enum AdminCommand {
         #[arg(long)]
         no_wait: bool,
     },
-    /// Let a node that is drained have replicas again
+    /// Stop draining a node, and give it replicas again
     Activate {
         /// The node
         node: String,
@@ -113,7 +113,7 @@ pub enum AdminCommand {
         /// The partition, such as p17
         partition: Id<PartitionId>,
     },
-    /// Have the replica on another node lead a partition, from now on
+    /// Move the leadership of a partition to another node
     Lead {
         /// The partition, such as p17; p0 is the catalog
         partition: Id<PartitionId>,
@@ -131,7 +131,7 @@ pub enum AdminCommand {
     /// Tables, their indexes and settings stay. Without --address it uses 127.0.0.1:8000, the port of `dev` for clients: test suites send
     /// `DELETE /v1/items` there themselves.
     Reset,
-    /// List, create and revoke the access keys of clients
+    /// List, create, change and revoke access keys and roles
     #[command(subcommand)]
     AccessKey(AccessKeyCommand),
     /// List, declare and forget the object stores that hold archives and backups
@@ -140,10 +140,10 @@ pub enum AdminCommand {
     /// List, create and delete backups
     #[command(subcommand)]
     Backup(BackupCommand),
-    /// Cancel a restore
+    /// Bring back a lost cluster, or cancel a restore
     #[command(subcommand)]
     Restore(RestoreCommand),
-    /// Check the archive in an object store
+    /// List and check the archives in an object store
     #[command(subcommand)]
     Archive(ArchiveCommand),
     /// List, trust and forget the clusters of other regions

@@ -17,7 +17,7 @@ pub struct GlobalIndexes {
     #[serde(deserialize_with = "certain_time")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub max_lag: Duration,
-    /// Mebibytes of changes of a partition that may wait.
+    /// Mebibytes of changes of a partition that may wait: 64, if absent.
     pub max_lag_mib: NonZeroU32,
 }
 

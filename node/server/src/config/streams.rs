@@ -17,9 +17,9 @@ pub struct Streams {
     #[serde(deserialize_with = "certain_time")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub shard_age: Duration,
-    /// Mebibytes of records after which a shard ends before its time.
+    /// Mebibytes of records after which a shard ends early: 1024, if absent.
     pub shard_mib: NonZeroU32,
-    /// Whether records are kept for 24 hours though the disk is nearly full: writes are refused then. Else the oldest go.
+    /// Whether records stay for 24 hours even if the disk is nearly full, so that writes are refused. If absent, the oldest go.
     pub keep_when_full: bool,
 }
 
