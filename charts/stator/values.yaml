@@ -10,21 +10,25 @@ watchNamespaces: []
 operator:
   # One replica works, the others take over if it fails. Databases serve without any of them.
   replicas: 2
-  # If the tag is empty, it is the appVersion of the chart, for both images.
-  image: {repository: stator.dev/operator, tag: "", pullPolicy: IfNotPresent}
+  # If the tag is empty, it is the appVersion of the chart, for both images. The chart of a release names the images of that release.
+  image: {repository: localhost/stator/operator, tag: "", pullPolicy: IfNotPresent}
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 256Mi}
+  # Where its pods may run.
+  nodeSelector: {}
+  tolerations: []
   # The level of its logs: error, warn, info, debug or trace; also by module, as in `info,stator_operator=debug`.
   log: info
 
 # The image of the database's nodes. When it changes, pools without an image of their own are upgraded.
 node:
-  image: {repository: stator.dev/node, tag: ""}
+  image: {repository: localhost/stator/node, tag: ""}
 
 # The sidecar of pods with the label `stator.dev/sidecar: "true"`. It has the image of nodes. Annotations of a pod override these values.
 sidecar:
-  # This needs the kind MutatingAdmissionPolicy: Kubernetes 1.36, or 1.34 with its beta API. Without it, no pod is changed.
+  # This needs the kind MutatingAdmissionPolicy: Kubernetes 1.36, or 1.34 with its beta API. Without it, a pod with the label is refused,
+  # unless it has a container `stator` of its own. With false, pods are neither changed nor refused.
   inject: true
   # The size of the cache; 0 turns it off.
   cacheMib: 32
@@ -70,7 +74,8 @@ autoScaling:
   # A partition is split if its trend over this time reaches a limit within the same time.
   splitAhead: 1h
 
-# Names of the Secrets for pulling images.
+# Names of the Secrets for pulling images: those of the operator, and those of the nodes of `defaultPool`. Each namespace with a database needs
+# them too. A NodePool of your own names them in `template.spec.imagePullSecrets`.
 imagePullSecrets: []
 
 # Whether Prometheus Operator collects metrics of the operator. This needs the kind ServiceMonitor.

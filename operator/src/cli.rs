@@ -12,7 +12,7 @@ use clap::{ArgAction, Args, Parser, ValueEnum};
 /// Turns Table and NodePool objects into clusters. Runs in its Kubernetes cluster, or anywhere with a kubeconfig from where nodes can be
 /// reached.
 #[derive(Debug, Parser)]
-#[command(name = "stator-operator", version, about)]
+#[command(name = "stator-operator", version)]
 pub struct Cli {
     /// Namespaces to work in, separated by commas [default: all]
     #[arg(
@@ -61,7 +61,7 @@ pub struct NodeDefaults {
         long = "node-image",
         env = "STATOR_NODE_IMAGE",
         value_name = "IMAGE",
-        default_value = concat!("stator.dev/node:", env!("CARGO_PKG_VERSION"))
+        default_value = concat!("localhost/stator/node:", env!("CARGO_PKG_VERSION"))
     )]
     pub image: String,
 
@@ -186,7 +186,7 @@ mod tests {
     fn nothing_has_to_be_said() {
         let cli = Cli::try_parse_from(["stator-operator"]).expect("no option is required");
         assert!(cli.watch_namespaces.is_empty());
-        assert!(cli.nodes.image.starts_with("stator.dev/node:"));
+        assert!(cli.nodes.image.starts_with("localhost/stator/node:"));
     }
 
     #[test]

@@ -12,7 +12,7 @@ groups:
       description: >-
         Most nodes with replicas of that part are not reached. Find out which, and bring their hosts and disks back:
         kubectl get tables,nodepools,pods --namespace {{ $labels.object_namespace }} --output wide
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/nodes.md#what-fails-and-what-happens
+      runbook_url: docs/operations/nodes.md#what-fails-and-what-happens
   - alert: StatorStalled
     expr: >-
       sum by (kind, object_namespace, reason)
@@ -24,7 +24,7 @@ groups:
       description: >-
         The operator cannot go on until the object is changed. Its message says how:
         kubectl get stator --namespace {{ $labels.object_namespace }} --output wide
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/start/kubernetes.md#what-conditions-mean
+      runbook_url: docs/start/kubernetes.md#what-conditions-mean
   - alert: StatorNotReady
     # To move data may take long, and tables of suspended nodes wait because a user wants that.
     expr: >-
@@ -38,7 +38,7 @@ groups:
       description: >-
         Its message says what it waits for, such as a host with room, an image, or a node that is not reached:
         kubectl get stator --namespace {{ $labels.object_namespace }} --output wide
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/start/kubernetes.md#what-conditions-mean
+      runbook_url: docs/start/kubernetes.md#what-conditions-mean
   - alert: StatorScalingHeld
     expr: >-
       sum by (object_namespace) (stator_operator_scaling_held) > 0
@@ -50,7 +50,7 @@ groups:
       description: >-
         Metrics are missing, old or wrong. The condition ScalingActive says which:
         kubectl describe tables,nodepools --namespace {{ $labels.object_namespace }}
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/auto-scaling.md#metrics
+      runbook_url: docs/operations/auto-scaling.md#metrics
   - alert: StatorDiskFills
     expr: stator_server_disk_lasts_seconds >= 0 and stator_server_disk_lasts_seconds < 21600
     for: 15m
@@ -59,7 +59,7 @@ groups:
       summary: "{{ $labels.pod }} in {{ $labels.namespace }} refuses new data within six hours"
       description: >-
         Its disk fills. Raise storage.size of the NodePool, or delete items: kubectl get nodepools --namespace {{ $labels.namespace }}
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/nodes.md#memory-and-disk
+      runbook_url: docs/operations/nodes.md#memory-and-disk
   - alert: StatorTransactionsStuck
     # A leader ends an abandoned transaction after 5 seconds, if it reaches the row.
     expr: max by (namespace) (stator_transaction_oldest_intent_seconds) > 60
@@ -70,7 +70,7 @@ groups:
       description: >-
         These items cannot be written. A partition of the table (transactions) has no leader; start its nodes again:
         kubectl describe nodepools --namespace {{ $labels.namespace }}
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/guides/transactions.md#operating
+      runbook_url: docs/guides/transactions.md#operating
   - alert: StatorArchiveBehind
     # Nodes keep changes for a day, if their disks have room.
     expr: max by (namespace, table) (stator_archive_behind_seconds) > 900
@@ -81,7 +81,7 @@ groups:
       description: >-
         They cannot be restored until they do. The condition BackupsHealthy says why, and how long nodes keep them:
         kubectl describe tables,objectstores --namespace {{ $labels.namespace }}
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/backups-on-kubernetes.md#what-conditions-mean
+      runbook_url: docs/operations/backups-on-kubernetes.md#what-conditions-mean
   - alert: StatorArchiveGap
     # increase() misses a gap that a new process counts before its first scrape.
     expr: >-
@@ -93,7 +93,7 @@ groups:
       description: >-
         It cannot be restored to a second in the gap. status.continuousBackups.lastGap of the table has both ends:
         kubectl describe tables --namespace {{ $labels.namespace }}
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/backups-on-kubernetes.md#what-conditions-mean
+      runbook_url: docs/operations/backups-on-kubernetes.md#what-conditions-mean
   - alert: StatorObjectStoreFails
     expr: sum by (namespace) (increase(stator_archive_failures_total[10m])) > 0
     for: 30m
@@ -103,7 +103,7 @@ groups:
       description: >-
         Nodes retry them. The message of the store and the logs of the nodes have the error:
         kubectl get objectstores --namespace {{ $labels.namespace }} --output wide
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/backups-on-kubernetes.md#what-conditions-mean
+      runbook_url: docs/operations/backups-on-kubernetes.md#what-conditions-mean
   - alert: StatorArchiveUnchecked
     # There is one round in an hour, so this takes two in a row.
     expr: time() - max by (namespace) (stator_archive_last_housekeeping_failure_timestamp_seconds) < 4500
@@ -114,7 +114,7 @@ groups:
       description: >-
         Damage would not be noticed, and old objects stay. Their logs say why:
         kubectl logs --namespace {{ $labels.namespace }} --selector app.kubernetes.io/component=node
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/backups.md#damage
+      runbook_url: docs/operations/backups.md#damage
   - alert: StatorBackupDamaged
     expr: max by (namespace, table) (stator_backups_damaged) > 0
     labels: {severity: critical}
@@ -123,7 +123,7 @@ groups:
       description: >-
         The bucket has lost objects that it needs. Bring them back, or delete the backup and make another:
         kubectl get backups --namespace {{ $labels.namespace }} --output wide
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/backups.md#damage
+      runbook_url: docs/operations/backups.md#damage
   - alert: StatorBackupOld
     # A weekly schedule has a day to finish.
     expr: time() - max by (namespace, table) (stator_backup_newest_timestamp_seconds) > 8 * 86400
@@ -133,7 +133,7 @@ groups:
       description: >-
         It has no point-in-time recovery either. Enable that, or look at its schedule:
         kubectl get backupschedules,backups --namespace {{ $labels.namespace }} --output wide
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/backups-on-kubernetes.md#take-backups
+      runbook_url: docs/operations/backups-on-kubernetes.md#take-backups
   - alert: StatorRegionUnreachable
     expr: min by (namespace, region) (stator_region_reached) == 0
     for: 5m
@@ -143,7 +143,7 @@ groups:
       description: >-
         Both regions serve, and do not see each other's writes. The messages of these objects say why:
         kubectl get remoteclusters,globaltables --namespace {{ $labels.namespace }} --output wide
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/global-tables-on-kubernetes.md#what-conditions-mean
+      runbook_url: docs/operations/global-tables-on-kubernetes.md#what-conditions-mean
   - alert: StatorRegionBehind
     # The two alerts beside this one name the cause, if it is theirs.
     expr: >-
@@ -156,7 +156,7 @@ groups:
       description: >-
         They are lost if this region is. The link or the nodes there are too slow, or their disks are full:
         kubectl describe globaltables --namespace {{ $labels.namespace }}
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/global-tables-on-kubernetes.md#what-conditions-mean
+      runbook_url: docs/operations/global-tables-on-kubernetes.md#what-conditions-mean
   - alert: StatorRegionClockSkew
     expr: max by (namespace, region) (stator_region_clock_skewed) == 1
     for: 5m
@@ -166,7 +166,7 @@ groups:
       description: >-
         Writes reach that region only when its clocks have reached their time. Correct the clocks of the hosts in both regions:
         kubectl get globaltables --namespace {{ $labels.namespace }} --output wide
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/global-tables-on-kubernetes.md#what-conditions-mean
+      runbook_url: docs/operations/global-tables-on-kubernetes.md#what-conditions-mean
   - alert: StatorEncryptionKeyDown
     expr: min by (namespace, key) (stator_encryption_key_up) == 0
     for: 10m
@@ -176,7 +176,7 @@ groups:
       description: >-
         They serve on, but a node that restarts cannot open its disk. Their logs say why:
         kubectl logs --namespace {{ $labels.namespace }} --selector app.kubernetes.io/component=node
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/encryption.md#at-rest
+      runbook_url: docs/operations/encryption.md#at-rest
   - alert: StatorEncryptionKeyOverwritten
     expr: max by (namespace, key) (stator_encryption_key_overwritten) == 1
     labels: {severity: warning}
@@ -185,7 +185,7 @@ groups:
       description: >-
         Your copy of it does not open the disks of nodes that are added from now on. Put the first value back, or add a
         new version and keep a copy of that.
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/operations/encryption.md#at-rest
+      runbook_url: docs/operations/encryption.md#at-rest
   - alert: StatorSidecarServesStale
     expr: sum by (namespace) (rate(stator_sidecar_answers_total{source="stale"}[2m])) > 0
     for: 3m
@@ -195,7 +195,7 @@ groups:
       description: >-
         These reads fail once the answers reach their maximum age, and writes fail already. Look at the database and at the way to it:
         kubectl get nodepools,networkpolicies --namespace {{ $labels.namespace }}
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/guides/sidecar.md#when-something-fails
+      runbook_url: docs/guides/sidecar.md#when-something-fails
   - alert: StatorOperatorAbsent
     expr: absent(stator_operator_works == 1)
     for: 10m
@@ -205,4 +205,4 @@ groups:
       description: >-
         Databases continue to serve, but tables are not created or changed, and nodes are not added or restarted. Look at the operator's pods
         and their logs: kubectl get pods --all-namespaces --selector app.kubernetes.io/name=stator,app.kubernetes.io/component=operator
-      runbook_url: https://github.com/stator-db/stator/blob/main/docs/start/kubernetes.md#monitoring
+      runbook_url: docs/start/kubernetes.md#monitoring

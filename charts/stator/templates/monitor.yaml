@@ -64,7 +64,9 @@ kind: PrometheusRule
 metadata:
   name: {{ include "stator.name" . }}
   labels: {{- include "stator.monitorLabels" . | nindent 4 }}
-spec: {{- .Files.Get "files/alerts.yaml" | nindent 2 }}
+{{- /* A published chart knows its repository. */}}
+{{- $manual := ternary (printf "%s/blob/v%s/" .Chart.Home .Chart.AppVersion) "" (not (empty .Chart.Home)) }}
+spec: {{- .Files.Get "files/alerts.yaml" | replace "runbook_url: " (print "runbook_url: " $manual) | nindent 2 }}
 {{- end }}
 {{- if .Values.grafanaDashboard }}
 ---

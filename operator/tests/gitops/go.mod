@@ -1,4 +1,4 @@
-module github.com/stator-db/stator/operator/tests/gitops
+module stator/operator/tests/gitops
 
 go 1.25.0
 

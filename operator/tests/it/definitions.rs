@@ -18,6 +18,16 @@ fn the_definitions_in_the_repository_are_those_of_the_types() {
 }
 
 #[test]
+fn the_chart_has_the_version_of_the_programs() {
+    let (chart, version) =
+        (include_str!("../../../charts/stator/Chart.yaml"), env!("CARGO_PKG_VERSION"));
+    assert!(
+        chart.contains(&format!("\nversion: {version}\nappVersion: {version}\n")),
+        "run `cargo run -p stator-operator --bin crdgen`"
+    );
+}
+
+#[test]
 fn a_folder_of_manifests_for_dev_may_have_objects_of_every_kind() {
     let definitions: Vec<_> =
         files().into_iter().filter(|(path, _)| path.starts_with("crds/")).collect();

@@ -1,4 +1,4 @@
-module github.com/stator-db/stator/operator/tests/prometheus
+module stator/operator/tests/prometheus
 
 go 1.26.7
 

@@ -1,4 +1,4 @@
-//! Runs the application of `src/main.rs` in pods. Its image is `stator.dev/app:test`, or that of STATOR_APP_IMAGE.
+//! Runs the application of `src/main.rs` in pods. Its image is `localhost/stator/app:test`, or that of STATOR_APP_IMAGE.
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -187,7 +187,7 @@ impl Outcome {
 
 /// The image of the application.
 pub(crate) fn image() -> String {
-    std::env::var("STATOR_APP_IMAGE").unwrap_or_else(|_| "stator.dev/app:test".to_owned())
+    std::env::var("STATOR_APP_IMAGE").unwrap_or_else(|_| "localhost/stator/app:test".to_owned())
 }
 
 fn phase(pod: Option<&Pod>) -> Option<&str> {

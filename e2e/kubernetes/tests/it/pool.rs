@@ -47,7 +47,7 @@ pub(crate) fn host(node: &Pod) -> &str {
 /// Another image of nodes: that of a version to come, if the cluster was made with `PROFILE=release`, and else the same under
 /// another name.
 pub(crate) fn next_image() -> String {
-    std::env::var("STATOR_NEXT_IMAGE").unwrap_or_else(|_| "stator.dev/node:next".to_owned())
+    std::env::var("STATOR_NEXT_IMAGE").unwrap_or_else(|_| "localhost/stator/node:next".to_owned())
 }
 
 /// Waits until some node is so.

@@ -29,6 +29,7 @@ async fn the_first_values_still_render_the_chart() {
         ] {
             assert!(rendered.contains(shown), "{shown}");
         }
+        assert_eq!(rendered.matches("- name: registry").count(), 2, "of operator and nodes");
         assert!(!rendered.contains("kind: CustomResourceDefinition"), "crds: false");
     })
     .await;
@@ -53,7 +54,8 @@ async fn a_version_with_a_plus_makes_labels_that_kubernetes_takes() {
         let chart = copy();
         let path = chart.path().join("Chart.yaml");
         let text = std::fs::read_to_string(&path).expect("a chart has it");
-        let text = text.replace("ersion: 0.1.0", "ersion: 0.1.0+build.7");
+        let text =
+            text.replace(concat!("ersion: ", env!("CARGO_PKG_VERSION")), "ersion: 0.1.0+build.7");
         assert!(text.contains("\nversion: 0.1.0+build.7\nappVersion: 0.1.0+build.7\n"), "{text}");
         std::fs::write(&path, text).expect("it can be written");
         let chart = chart.path().to_str().expect("a path is a text");

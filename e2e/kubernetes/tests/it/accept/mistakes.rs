@@ -16,7 +16,7 @@ const MISSING: &str = "nowhere-to-be-found";
 async fn an_image_that_does_not_start_takes_one_node() {
     in_namespace("e2e-image", async |namespace| {
         let app = App::at_work(namespace).await;
-        pool::edit(namespace, json!({"image": format!("stator.dev/node:{MISSING}")})).await;
+        pool::edit(namespace, json!({"image": format!("localhost/stator/node:{MISSING}")})).await;
         until_it_says_what_is_missing(namespace, "NodePool", "default").await;
         pool::has_one_event(namespace, MISSING).await;
 
