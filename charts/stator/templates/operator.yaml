@@ -1,17 +1,25 @@
+{{- $pool := deepCopy .Values.defaultPool }}
+{{- with .Values.imagePullSecrets }}
+{{- $secrets := list }}
+{{- range . }}{{ $secrets = append $secrets (dict "name" .) }}{{ end }}
+{{- $pool = merge $pool (dict "template" (dict "spec" (dict "imagePullSecrets" $secrets))) }}
+{{- end -}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ include "stator.name" . }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "stator.labels" . | nindent 4 }}
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "stator.name" . }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "stator.labels" . | nindent 4 }}
 data:
   default-pool.yaml: |
-    {{- .Values.defaultPool | toYaml | nindent 4 }}
+    {{- $pool | toYaml | nindent 4 }}
   {{- with .Values.defaultObjectStore }}
   default-store.yaml: |
     {{- toYaml . | nindent 4 }}
@@ -21,6 +29,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ include "stator.name" . }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "stator.labels" . | nindent 4 }}
 spec:
   # One replica works, the others wait for its Lease.
@@ -32,7 +41,7 @@ spec:
       labels: {{- include "stator.labels" . | nindent 8 }}
       annotations:
         # The operator reads the file only at its start.
-        stator.dev/default-pool: {{ .Values.defaultPool | toJson | sha256sum | trunc 16 | quote }}
+        stator.dev/default-pool: {{ $pool | toJson | sha256sum | trunc 16 | quote }}
         {{- with .Values.defaultObjectStore }}
         stator.dev/default-store: {{ toJson . | sha256sum | trunc 16 | quote }}
         {{- end }}
@@ -42,6 +51,11 @@ spec:
       imagePullSecrets:
       {{- range . }}
       - name: {{ . }}
+      {{- end }}
+      {{- end }}
+      {{- range $field := list "nodeSelector" "tolerations" }}
+      {{- with get $.Values.operator $field }}
+      {{ $field }}: {{ toJson . }}
       {{- end }}
       {{- end }}
       topologySpreadConstraints:

@@ -97,6 +97,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ include "stator.name" . }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "stator.labels" . | nindent 4 }}
 rules:
 - apiGroups: [coordination.k8s.io]
@@ -107,6 +108,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ include "stator.name" . }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "stator.labels" . | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ include "stator.name" . }}}
 subjects: [{{ toJson $subject }}]

@@ -58,6 +58,18 @@ projected:
   - configMap: {name: stator-client-ca, optional: true}
 {{- end }}
 
+{{- define "stator.labelledPods" -}}
+resourceRules:
+- {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE]}
+objectSelector:
+  matchLabels: {stator.dev/sidecar: "true"}
+{{- with .Values.watchNamespaces }}
+namespaceSelector:
+  matchExpressions:
+  - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }}}
+{{- end }}
+{{- end }}
+
 {{- $version := "" }}
 {{- range list "v1beta1" "v1" }}
 {{- if $.Capabilities.APIVersions.Has (printf "admissionregistration.k8s.io/%s/MutatingAdmissionPolicy" .) }}{{ $version = . }}{{ end }}
@@ -71,16 +83,7 @@ metadata:
 spec:
   failurePolicy: Ignore
   reinvocationPolicy: Never
-  matchConstraints:
-    resourceRules:
-    - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE]}
-    objectSelector:
-      matchLabels: {stator.dev/sidecar: "true"}
-    {{- with .Values.watchNamespaces }}
-    namespaceSelector:
-      matchExpressions:
-      - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }}}
-    {{- end }}
+  matchConstraints: {{- include "stator.labelledPods" . | nindent 4 }}
   matchConditions:
   # Every process of the host could use the credentials of the pod.
   - name: has-its-own-network
@@ -129,4 +132,39 @@ metadata:
   labels: {{- include "stator.labels" . | nindent 4 }}
 spec:
   policyName: sidecar.{{ include "stator.globalName" . }}
+{{- end }}
+{{- if (.Values.sidecar).inject }}
+---
+{{- /* The SDK of a pod that counts on a sidecar and has none would send its requests to Amazon. */}}
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: sidecar.{{ include "stator.globalName" . }}
+  labels: {{- include "stator.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints: {{- include "stator.labelledPods" . | nindent 4 }}
+  variables:
+  - name: hasSidecar
+    expression: >-
+      object.spec.?initContainers.orValue([]).exists(it, it.name == "stator") || object.spec.containers.exists(it, it.name == "stator")
+  validations:
+  - expression: variables.hasSidecar || !object.spec.?hostNetwork.orValue(false)
+    message: >-
+      a pod with hostNetwork gets no sidecar, because every process of the host could use it: remove the label stator.dev/sidecar, and
+      connect the pod to the database itself
+  - expression: variables.hasSidecar
+    message: >-
+      Stator cannot add the sidecar to this pod, so its requests would go to Amazon DynamoDB. Adding it needs Kubernetes 1.36, and a
+      chart that was installed or upgraded since. Add the container "stator" yourself (docs/guides/sidecar.md, "Without injection"), or
+      remove the label stator.dev/sidecar
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: sidecar.{{ include "stator.globalName" . }}
+  labels: {{- include "stator.labels" . | nindent 4 }}
+spec:
+  policyName: sidecar.{{ include "stator.globalName" . }}
+  validationActions: [Deny]
 {{- end }}

@@ -93,6 +93,7 @@ async fn a_label_or_the_block_of_the_manual_gives_a_pod_its_sidecar() {
         until_more(namespace, &reader, "hit", 50.0).await;
         assert!(reader.interrupt().await.is_good);
         what_is_added(namespace).await;
+        without_a_sidecar(namespace).await;
     })
     .await;
 }
@@ -140,4 +141,16 @@ async fn what_is_added(namespace: &Namespace) {
         once["spec"],
         "a copy of a pod has its sidecar already"
     );
+}
+
+/// Its SDK would go to Amazon.
+async fn without_a_sidecar(namespace: &Namespace) {
+    let mut pod = labelled("notes", "stop");
+    (pod["spec"]["hostNetwork"], pod["spec"]["serviceAccountName"]) = (json!(true), Value::Null);
+    let pod: Pod = serde_json::from_value(pod).expect("a pod");
+    // The namespaces of tests refuse that network by themselves.
+    let pods = kube::Api::<Pod>::namespaced(namespace.client.clone(), "default");
+    let dry = PostParams { dry_run: true, ..PostParams::default() };
+    let refusal = pods.create(&dry, &pod).await.expect_err("it is refused").to_string();
+    assert!(refusal.contains("hostNetwork gets no sidecar"), "{refusal}");
 }
