@@ -1,22 +1,29 @@
 # The images of Stator: `docker build --target node .` and `docker build --target operator .`
 #
-# An image has one program, the libraries that it needs, for nodes the public certificate authorities, and nothing else: no shell,
-# no package manager. The program runs as a user that owns nothing, and writes to the volumes that it is given.
+# An image has one program, the libraries that it needs, /licenses with an SBOM, and for nodes the public certificate authorities: no
+# shell, no package manager. The program runs as a user that owns nothing, and writes to the volumes that it is given.
 
-# Where the programs come from: the stage below, or an image that has them already.
-ARG PROGRAMS=build
+# An image that has the programs already. Without it, they are built below.
+ARG PROGRAMS=
 
-FROM rust:1.95-bookworm AS build
+FROM rust:1.95-bookworm AS source
 WORKDIR /source
 COPY . .
-RUN .ci/optimize \
- && cargo build --release --locked -p stator-operator \
- && .ci/image-root /images target/optimized/stator-node target/release/stator-operator
 
-FROM ${PROGRAMS} AS programs
+FROM source AS build-node
+# With `off` the build takes half the time, and does not run the node: for another processor that would be emulated.
+ARG PGO=on
+RUN .ci/optimize && .ci/image-root /images target/optimized/stator-node
+
+FROM source AS build-operator
+RUN cargo build --release --locked -p stator-operator && .ci/image-root /images target/release/stator-operator
+
+FROM ${PROGRAMS:-build-node} AS node-files
+FROM ${PROGRAMS:-build-operator} AS operator-files
 
 FROM scratch AS node
-COPY --from=programs /images/stator-node /
+LABEL org.opencontainers.image.licenses=Apache-2.0
+COPY --from=node-files /images/stator-node /
 USER 65532:65532
 # For `dev`, which runs if nothing else is said: its data is in /data/stator-data, and other containers reach it.
 WORKDIR /data
@@ -26,6 +33,7 @@ ENTRYPOINT ["/stator-node"]
 CMD ["dev"]
 
 FROM scratch AS operator
-COPY --from=programs /images/stator-operator /
+LABEL org.opencontainers.image.licenses=Apache-2.0
+COPY --from=operator-files /images/stator-operator /
 USER 65532:65532
 ENTRYPOINT ["/stator-operator"]

@@ -22,10 +22,10 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
-      - run: docker build --target node --tag stator.dev/node:test .
-      - run: docker build --target operator --tag stator.dev/operator:test .
-      - run: docker run --rm --read-only stator.dev/node:test --version
-      - run: docker run --rm --read-only stator.dev/operator:test --version
+      - run: docker build --build-arg PGO=off --target node --tag localhost/stator/node:test .
+      - run: docker build --target operator --tag localhost/stator/operator:test .
+      - run: docker run --rm --read-only localhost/stator/node:test --version
+      - run: docker run --rm --read-only localhost/stator/operator:test --version
   advisories:
     # Apart from the rest: a new advisory must not stop an unrelated change, and it needs to fetch the
     # RustSec database.

@@ -26,7 +26,7 @@ const LIMIT: Duration = Duration::from_secs(120);
 /// The `stator-node` of a release.
 fn released() -> PathBuf {
     env::var_os("STATOR_RELEASED")
-        .expect("STATOR_RELEASED names the binary of a release, as `.ci/release` sets it")
+        .expect("STATOR_RELEASED names the binary of a release, as `.ci/with-release` sets it")
         .into()
 }
 

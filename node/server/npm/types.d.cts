@@ -1,0 +1,19 @@
+/** A database that serves. */
+export interface Database extends AsyncDisposable {
+  endpoint: string;
+  region: string;
+  /** For `new DynamoDBClient(config)`. */
+  config: { endpoint: string; region: string; credentials: { accessKeyId: string; secretAccessKey: string } };
+  /** The variables that lead an AWS SDK to it. */
+  environment: Record<string, string>;
+  /** Deletes all items. Tables and indexes stay. */
+  reset(): Promise<void>;
+  /** Resolves when its process has ended. That also ends with the process that started it. */
+  stop(): Promise<void>;
+}
+
+/**
+ * Runs `stator-node dev` with these options on a free port, in memory unless `--data` is one.
+ * If it ends before it serves, the error has what it printed.
+ */
+export function start(...options: string[]): Promise<Database>;
