@@ -21,7 +21,7 @@ use parameters::{DIFFERENCES, Support, api, difference, support};
 use rules::{Rule, Section, sections};
 
 /// Where the generated part of the page begins.
-const BEGIN: &str = "## Gaps\n";
+const BEGIN: &str = "## Coverage\n";
 
 /// The texts of the service's errors, by what they are about.
 fn messages() -> impl Iterator<Item = &'static str> {
@@ -33,7 +33,7 @@ fn messages() -> impl Iterator<Item = &'static str> {
 fn generate() -> String {
     let (sections, evidence) = (sections(), Evidence::collect());
     [
-        gaps(&sections, &evidence),
+        coverage(&sections, &evidence),
         differences(&sections),
         operations(&sections).0,
         rules(&sections, &evidence),
@@ -42,7 +42,7 @@ fn generate() -> String {
     .concat()
 }
 
-fn gaps(sections: &[Section], evidence: &Evidence) -> String {
+fn coverage(sections: &[Section], evidence: &Evidence) -> String {
     let all: Vec<&Rule> = sections.iter().flat_map(|section| &section.rules).collect();
     let untested =
         |rule: &&&Rule| !evidence.citations.contains_key(rule.name) && rule.difference.is_none();

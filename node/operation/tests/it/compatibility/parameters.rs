@@ -71,7 +71,7 @@ pub(crate) const DIFFERENCES: &[(&str, &str, &str)] = &[
     (
         "UpdateTable",
         "",
-        "a change is done at once, but for that of a stream: the table is UPDATING in the reply and ACTIVE in the next DescribeTable; the reply has the new units",
+        "a change is done at once, but for that of a stream: the table is UPDATING in the reply and ACTIVE in the next DescribeTable; the reply has the units from before the change",
     ),
     ("UpdateTable", "BillingMode", "may change as often as one likes"),
     ("UpdateTable", "DeletionProtectionEnabled", "may change as often as one likes"),
