@@ -1,4 +1,4 @@
-# Airports by state, ordered by their code. The tour of the README fills it. It begins with four
+# Airports by state, ordered by their code. docs/start/tour.md fills it. It begins with four
 # partitions, each of which is a Raft group of its own.
 apiVersion: stator.dev/v1alpha1
 kind: Table

@@ -1,4 +1,4 @@
-//! The README's tour and the drills of other pages, run as they stand: what a newcomer pastes must work.
+//! The tour and the drills of other pages, run as they stand: what a newcomer pastes must work.
 //!
 //! Every fenced block whose info string ends in `tour` is run in order, each in a process of its own.
 //! A `json tour` block is what the block before it must print: one JSON value or several.
@@ -14,7 +14,7 @@ use stator_e2e::site::{Node, Site, binary};
 
 use crate::clients::{client_programs, output_of, repository, run_against};
 
-/// Where the README says that the database is.
+/// Where the tour says that the database is.
 const ENDPOINT: &str = "http://127.0.0.1:8000";
 
 /// A fenced block: its language and its text.
@@ -44,9 +44,9 @@ async fn run_block(node: &Node, language: &str, text: &str) -> String {
 }
 
 #[tokio::test]
-async fn the_tour_of_the_readme_works_as_it_stands() {
-    let readme = fs::read_to_string(repository().join("README.md")).expect("there is a README");
-    let blocks = marked(&readme, " tour");
+async fn the_tour_works_as_it_stands() {
+    let page = fs::read_to_string(repository().join("docs/start/tour.md")).expect("it is there");
+    let blocks = marked(&page, " tour");
     let languages: Vec<&str> = blocks.iter().map(|(language, _)| language.as_str()).collect();
     let expected = ["sh", "python", "sh", "json", "sh", "json", "python", "sh"];
     assert_eq!(languages, expected, "the tour is found");
@@ -113,6 +113,21 @@ pub(crate) async fn run_drill_with_own_nodes(page: &str, printed: &str, port: u1
 #[tokio::test]
 async fn the_restore_drill_works_as_it_stands() {
     run_drill("docs/operations/restore-drill.md", "$DeletedTableBackup").await;
+}
+
+#[tokio::test]
+async fn the_example_of_streams_and_indexes_works_as_it_stands() {
+    let path = "docs/guides/streams-indexes-ttl.md";
+    let page = fs::read_to_string(repository().join(path)).expect("it is there");
+    let manifest = tempfile::Builder::new().suffix(".yaml").tempfile().expect("it is made");
+    fs::write(&manifest, &marked(&page, "yaml")[0].1).expect("it is written");
+    let mut site = Site::new();
+    site.add_argument("--manifests");
+    site.add_argument(manifest.path());
+    let node = site.start().await;
+    let (commands, expected) = drill(path, "INSERT");
+    assert_eq!(run_block(&node, "sh", &commands).await, expected);
+    site.assert_quiet();
 }
 
 #[tokio::test]
