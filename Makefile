@@ -33,9 +33,10 @@ planted: ## Make defects on purpose, one after the other, and have the simulator
 	@$(STAGE) planted cargo test --locked --workspace --test planted -- --nocapture
 
 .PHONY: lint
-lint: ## Check format, lints and types in all languages; changes no source
+lint: ## Check format, lints and types in all languages, and links; changes no source
 	@$(STAGE) format cargo fmt --all --check
 	@$(STAGE) lint .ci/lint
+	@$(STAGE) links python3 .ci/links.py
 	@source .ci/lib && $(STAGE) clippy python3 .ci/cached_cargo.py clippy clippy --locked --workspace --all-targets -- -D warnings
 
 .PHONY: fix
@@ -59,7 +60,11 @@ optimized: ## Build both programs as images and packages have them, in target/op
 
 .PHONY: packages
 packages: optimized ## Make a wheel and an archive of the programs in target/packages
-	@$(STAGE) packages .ci/packages target/packages target/optimized
+	@$(STAGE) packages .ci/release/packages target/packages target/optimized
+
+.PHONY: release
+release: ## Write archive, wheel, npm package, images, chart and install.yaml to target/dist (PGO=off is faster)
+	@.ci/release/build
 
 .PHONY: accept
 accept: clients optimized ## Run the tests at the counts of acceptance and write docs/internals/evidence.md
