@@ -10,7 +10,8 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use stator_model::index::{collection, entry_location};
 use stator_model::{
-    Epoch, Item, ItemView, LocalIndexId, Location, PartitionId, TableDescription, TabletId,
+    DescriptionVersion, Epoch, Item, ItemView, LocalIndexId, Location, PartitionId,
+    TableDescription, TabletId,
 };
 use stator_replica::Published;
 use stator_store::keys::{self, Key};
@@ -43,6 +44,10 @@ pub fn hold(picture: &Published, engine: &dyn Engine) -> Verdict {
         let state = view.get(handle.tablet(), &keys::state_key(partition.id));
         let Some(state) = state.map_err(|error| broken(&error))? else { continue };
         let state = PartitionState::decode(&state).map_err(|error| broken(&error))?;
+        // The items of a deleted table go in steps. That none is left at rest says `statistics`.
+        if state.description_version == DescriptionVersion::LAST {
+            continue;
+        }
         let (items, found) = read(&*view, (partition.id, handle.tablet()), &state)?;
         let expected = expected(table, &items)?;
         let differs = |what: &str| {
