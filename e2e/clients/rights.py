@@ -407,6 +407,10 @@ def upgrade() -> None:
     for number, key in enumerate([first, put_key("--name keeper", policy)]):
         refused(DENIED, key.db.list_tables)
         key.db.restore_table_from_backup(BackupArn=backup, TargetTableName=f"restored-{number}")
+        # A backup is restored to one table at a time.
+        owner.get_waiter("table_exists").wait(
+            TableName=f"restored-{number}", WaiterConfig={"Delay": 0.1, "MaxAttempts": 600}
+        )
     assert first.set_policy({**policy, "Sid": "Changed"}) == ""
     first.db.list_tables()
     refused(

@@ -90,12 +90,16 @@ async fn clients_fail_never_while_certificates_and_keys_are_replaced() {
     provider.trust(&cluster, "--expires-in 9m").await;
     let token = provider.save("token", &provider.token(&[])).display().to_string();
     let (bundle, credentials, java) =
-        (file("ca.crt"), file("credentials"), trust_store(folder).await);
+        (file("trusted.crt"), file("credentials"), trust_store(folder).await);
+    // Each new certificate writes `ca.crt` again, and a client would find it empty meanwhile.
+    fs::copy(file("ca.crt"), &bundle).unwrap();
     let trust = [("AWS_CA_BUNDLE", &*bundle), ("JAVA_TOOL_OPTIONS", &java)];
     let by_file = [&trust[..], &[("AWS_SHARED_CREDENTIALS_FILE", &credentials)]].concat();
     let by_role =
         [&trust[..], &[("AWS_ROLE_ARN", ROLE), ("AWS_WEB_IDENTITY_TOKEN_FILE", &token)]].concat();
 
+    let id = |number: u64| format!("the-key-of-run-{number:03}");
+    cluster.put_access_key((&id(0), "the-secret-of-no-run")).await;
     let (certificates, mut runs) = (Cell::new(0), 0);
     let replace = async {
         loop {
@@ -116,7 +120,6 @@ async fn clients_fail_never_while_certificates_and_keys_are_replaced() {
         for program in programs() {
             let enough = certificates.get() + cases(1);
             while certificates.get() < enough {
-                let id = |number: u64| format!("the-key-of-run-{number:03}");
                 let (new, secret) = (id(runs + 1), format!("the-secret-of-run-{runs}"));
                 cluster.put_access_key((&new, &secret)).await;
                 fs::write(
