@@ -14,6 +14,7 @@ async function call({ config }, operation, body) {
   const headers = {
     "content-type": "application/x-amz-json-1.0",
     "x-amz-target": `DynamoDB_20120810.${operation}`,
+    "x-amz-date": "20260101T000000Z",
     authorization: "AWS4-HMAC-SHA256 Credential=any/20260101/us-east-1/dynamodb/aws4_request, SignedHeaders=host, Signature=0",
   };
   const response = await fetch(config.endpoint, { method: "POST", headers, body: JSON.stringify(body) });
