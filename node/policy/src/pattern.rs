@@ -91,22 +91,19 @@ impl Pattern {
 
     /// Whether it matches any text of a shape with [`ANY_NAME`], for some values of its variables.
     fn can_match(&self, shape: &str) -> bool {
-        let shape: Vec<char> = shape.chars().collect();
-        // The places in the shape at which the rest of the pattern may go on, in order.
-        let mut places = vec![0];
-        for piece in &self.0 {
-            let Some(first) = places.first().copied() else { break };
-            places = match piece {
-                Piece::Variable { .. } | Piece::Plain(Token::Any) => {
-                    (first..=shape.len()).collect()
-                }
-                Piece::Plain(Token::One) => advanced(&places, &shape, None),
-                Piece::Plain(Token::Text(text)) => {
-                    text.chars().fold(places, |places, next| advanced(&places, &shape, Some(next)))
-                }
-            };
+        // Most parts of an ARN are one of these.
+        match self.0.as_slice() {
+            [Piece::Plain(Token::Any)] => return true,
+            [Piece::Plain(Token::Text(only))] if !shape.contains(ANY_NAME) => return only == shape,
+            _ => {}
         }
-        places.last() == Some(&shape.len())
+        let mut places = Places::new(shape);
+        let goes_on = |piece: &Piece| match piece {
+            Piece::Variable { .. } | Piece::Plain(Token::Any) => places.skip_any(),
+            Piece::Plain(Token::One) => places.advance(None),
+            Piece::Plain(Token::Text(text)) => text.chars().all(|next| places.advance(Some(next))),
+        };
+        self.0.iter().all(goes_on) && places.has_end()
     }
 
     pub(crate) fn matches(&self, text: &str, context: &dyn Context) -> bool {
@@ -142,19 +139,48 @@ impl Pattern {
     }
 }
 
-/// The places in a shape after one more character; `None` is any.
-fn advanced(places: &[usize], shape: &[char], next: Option<char>) -> Vec<usize> {
-    let is_of_name = next.is_none_or(|it| it.is_ascii_alphanumeric() || "_.-:".contains(it));
-    let mut after = Vec::new();
-    for &at in places {
-        match shape.get(at).copied() {
-            Some(ANY_NAME) if is_of_name => after.extend([at, at + 1]),
-            Some(ANY_NAME) | None => {}
-            Some(wanted) => after.extend(next.is_none_or(|it| it == wanted).then_some(at + 1)),
-        }
+/// The places in a shape at which the rest of a pattern may go on. Each step returns whether any is left.
+struct Places {
+    shape: Vec<char>,
+    /// In order.
+    open: Vec<usize>,
+    /// Kept between steps, so that a character allocates nothing.
+    scratch: Vec<usize>,
+}
+
+impl Places {
+    fn new(shape: &str) -> Self {
+        Self { shape: shape.chars().collect(), open: vec![0], scratch: Vec::new() }
     }
-    after.dedup();
-    after
+
+    /// Goes on by one character; `None` is any.
+    fn advance(&mut self, next: Option<char>) -> bool {
+        let is_of_name =
+            next.is_none_or(|it| it.is_ascii_alphanumeric() || matches!(it, '_' | '.' | '-' | ':'));
+        std::mem::swap(&mut self.open, &mut self.scratch);
+        self.open.clear();
+        for &at in &self.scratch {
+            match self.shape.get(at).copied() {
+                Some(ANY_NAME) if is_of_name => self.open.extend([at, at + 1]),
+                Some(ANY_NAME) | None => {}
+                Some(it) => self.open.extend(next.is_none_or(|next| next == it).then_some(at + 1)),
+            }
+        }
+        self.open.dedup();
+        !self.open.is_empty()
+    }
+
+    /// Goes on by any number of characters.
+    fn skip_any(&mut self) -> bool {
+        let Some(&first) = self.open.first() else { return false };
+        self.open.clear();
+        self.open.extend(first..=self.shape.len());
+        true
+    }
+
+    fn has_end(&self) -> bool {
+        self.open.last() == Some(&self.shape.len())
+    }
 }
 
 /// Goes back only to the last `*`, so the cost is at most the product of the lengths.

@@ -26,14 +26,14 @@ struct Review<'a> {
     holder: Holder<'a>,
     region: &'a str,
     account: &'a str,
-    /// The ends of the ARNs that the policy has a say about.
+    /// The ARNs that the policy has a say about, first those of this account.
     shapes: Vec<(Target, String)>,
 }
 
 impl Policy {
     /// What its author should know, in the cluster of this region and account.
     pub fn warnings(&self, holder: Holder<'_>, region: &str, account: &str) -> Vec<String> {
-        let review = Review { holder, region, account, shapes: shapes(holder) };
+        let review = Review { holder, region, account, shapes: shapes(holder, region, account) };
         let refused = self.admit(holder, None).err();
         let refused =
             refused.map(|why| format!("it counts as it is, but a new one would be refused: {why}"));
@@ -48,7 +48,17 @@ impl Policy {
     }
 }
 
-fn shapes(holder: Holder<'_>) -> Vec<(Target, String)> {
+fn shapes(holder: Holder<'_>, region: &str, account: &str) -> Vec<(Target, String)> {
+    let accounts = [account].into_iter().chain(Some(DEFAULT_ACCOUNT).filter(|it| *it != account));
+    let of_account = |account| {
+        let whole =
+            move |(target, end)| (target, format!("arn:aws:dynamodb:{region}:{account}:{end}"));
+        ends(holder).into_iter().map(whole)
+    };
+    accounts.flat_map(of_account).collect()
+}
+
+fn ends(holder: Holder<'_>) -> Vec<(Target, String)> {
     let whole = |table: &str| (Target::Table, format!("table/{table}"));
     let part = |target, table: &str, kind| (target, format!("table/{table}/{kind}/{ANY_NAME}"));
     let any = &ANY_NAME.to_string();
@@ -83,14 +93,9 @@ impl Review<'_> {
 
     /// The kinds of resources that a pattern can match.
     fn reach(&self, resource: &ArnPattern) -> BTreeSet<Target> {
-        let can_match = |shape: &str| {
-            [self.account, DEFAULT_ACCOUNT].iter().any(|account| {
-                resource.can_match(&format!("arn:aws:dynamodb:{}:{account}:{shape}", self.region))
-            })
-        };
         let is_identity = matches!(self.holder, Holder::Identity { .. });
         let nothing = (is_identity && resource.matches("*", &NoContext)).then_some(Target::Nothing);
-        let matched = self.shapes.iter().filter(|(_, shape)| can_match(shape));
+        let matched = self.shapes.iter().filter(|(_, shape)| resource.can_match(shape));
         matched.map(|(target, _)| *target).chain(nothing).collect()
     }
 
@@ -108,11 +113,8 @@ impl Review<'_> {
         let is_meant = |arn: &&str| is_only_for_us || arn.split(':').any(looks_like_dynamodb);
         let mut absent = absent.iter().map(|(arn, _)| *arn).filter(is_meant);
         let arn = absent.find(|arn| !ends.contains(part(arn, 5)))?;
-        let (region, account) = (self.region, self.account);
-        let end = self.shapes.first()?.1.replace(ANY_NAME, "NAME");
-        Some(format!(
-            "{arn:?} can never match: here an ARN is like arn:aws:dynamodb:{region}:{account}:{end}"
-        ))
+        let example = self.shapes.first()?.1.replace(ANY_NAME, "NAME");
+        Some(format!("{arn:?} can never match: here an ARN is like {example}"))
     }
 
     fn absent_principals(&self, given: &document::Statement, read: &Statement) -> Option<String> {
