@@ -1,7 +1,7 @@
 //! Certificates for the nodes of a cluster, as an operator would issue them.
 
 use std::fs;
-use std::net::Ipv4Addr;
+use std::net::IpAddr;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -42,7 +42,7 @@ impl Authority {
     ///
     /// # Panics
     /// If the folder cannot be written to.
-    pub fn issue(&self, cluster: &str, node: &str, address: Ipv4Addr, folder: &Path) {
+    pub fn issue(&self, cluster: &str, node: &str, address: impl Into<IpAddr>, folder: &Path) {
         let uri = format!("stator://{cluster}/{node}").try_into().expect("names are plain text");
         let mut params = CertificateParams::new(Vec::new()).expect("no names are valid names");
         params.subject_alt_names = vec![SanType::URI(uri), SanType::IpAddress(address.into())];

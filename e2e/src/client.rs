@@ -70,7 +70,7 @@ pub fn credentials((id, secret): (&str, &str)) -> Credentials {
 }
 
 /// What the clients of all tests have in common; where requests go is left open.
-pub(crate) fn config_without_endpoint() -> Builder {
+pub fn config_without_endpoint() -> Builder {
     let http = aws_smithy_http_client::Builder::new().build_http();
     Config::builder()
         .behavior_version(BehaviorVersion::latest())

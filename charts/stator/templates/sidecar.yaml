@@ -23,7 +23,7 @@ args:
 - --token-file=/var/run/secrets/stator.dev/token
 - ="--role=" + variables.annotations[?"stator.dev/sidecar-role"].orValue(object.spec.?serviceAccountName.orValue("default"))
 - ="--listen=127.0.0.1:" + variables.port
-- --admin-listen=0.0.0.0:9180
+- --admin-listen=[::]:9180
 - ="--cache-mib=" + variables.cache
 - ="--max-age=" + variables.annotations[?"stator.dev/sidecar-max-age"].orValue({{ toJson .Values.sidecar.maxAge }})
 - --log-format=json

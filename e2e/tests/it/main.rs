@@ -15,6 +15,7 @@ mod encryption;
 mod errors;
 mod full_disks;
 mod global_indexes;
+mod ipv6;
 mod items;
 mod limits;
 mod local_indexes;

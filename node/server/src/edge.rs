@@ -48,6 +48,7 @@ pub use chunks::{Chunks, MalformedChunk};
 pub use head::{Head, Length, Refusal};
 pub use limits::Limits;
 pub(crate) use listen::accept_failed;
+pub(crate) use listen::bind_or_ipv4;
 pub use listen::{Listener, Port};
 pub(crate) use reply::{CHECKSUM, REQUEST_ID};
 pub use runtime::runtime;

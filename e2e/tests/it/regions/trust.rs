@@ -97,7 +97,7 @@ async fn a_foreign_certificate_opens_one_port_for_one_cluster(world: &World) {
     let folder = tempfile::tempdir().expect("there is room");
     let issued = |by: usize, cluster: &str| {
         let authority = world.authority(by).expect("it has one");
-        authority.issue(cluster, "node-7", [127, 0, 0, 1].into(), folder.path());
+        authority.issue(cluster, "node-7", [127, 0, 0, 1], folder.path());
         showing(&world[0].data(0).with_file_name("ca.crt"), folder.path())
     };
     let (own, remote) = (issued(0, world.id(0)), issued(1, world.id(1)));

@@ -2,13 +2,14 @@
 
 use std::future::{Future, poll_fn};
 use std::io;
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::Poll;
 use std::time::Duration;
 
+use rustix::io::Errno;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
@@ -39,7 +40,7 @@ impl Port {
     /// # Errors
     /// If it cannot be had.
     pub fn take(address: SocketAddr) -> io::Result<Self> {
-        Ok(Self(vec![(bind(address)?, None)]))
+        Ok(Self(vec![(bind_or_ipv4(address, bind)?, None)]))
     }
 
     /// Takes the port at `[::1]`, too, which is what some clients take `localhost` for. If another process has it, a line of the log
@@ -107,7 +108,7 @@ impl Listener {
                 if let Poll::Ready((stream, peer)) = listener.poll_accept(cx)? {
                     return Poll::Ready(Ok((
                         stream,
-                        peer.ip(),
+                        peer.ip().to_canonical(),
                         certificate.as_ref().map(|it| it.acceptor()),
                     )));
                 }
@@ -115,6 +116,20 @@ impl Listener {
             Poll::Pending
         })
         .await
+    }
+}
+
+/// `[::]` stands for all addresses of both families. A kernel without IPv6 has only those of IPv4.
+pub(crate) fn bind_or_ipv4<T>(
+    address: SocketAddr,
+    bind: impl Fn(SocketAddr) -> io::Result<T>,
+) -> io::Result<T> {
+    let lacks_ipv6 = |error: &io::Error| Errno::from_io_error(error) == Some(Errno::AFNOSUPPORT);
+    match bind(address) {
+        Err(error) if address.ip() == Ipv6Addr::UNSPECIFIED && lacks_ipv6(&error) => {
+            bind((Ipv4Addr::UNSPECIFIED, address.port()).into())
+        }
+        bound => bound,
     }
 }
 
@@ -239,5 +254,21 @@ pub(crate) async fn accept_failed(error: &io::Error, lines: &Arc<Lines>) {
             tracing::warn!(%error, "cannot accept connections");
         }
         tokio::time::sleep(ACCEPT_PAUSE).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn without_ipv6_all_addresses_are_those_of_ipv4() {
+        let kernel = |address: SocketAddr| match address {
+            SocketAddr::V4(_) => Ok(address.to_string()),
+            SocketAddr::V6(_) => Err(Errno::AFNOSUPPORT.into()),
+        };
+        let bound = |address: &str| bind_or_ipv4(address.parse().unwrap(), kernel).ok();
+        assert_eq!(bound("[::]:8000").as_deref(), Some("0.0.0.0:8000"));
+        assert_eq!(bound("[::1]:8000"), None);
     }
 }

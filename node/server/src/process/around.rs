@@ -147,7 +147,8 @@ impl Stopped {
 
 /// Opens a port.
 pub(super) fn listen((option, address): Named) -> Result<net::TcpListener, StartError> {
-    net::TcpListener::bind(address).map_err(|source| StartError::bind(option, address, source))
+    edge::bind_or_ipv4(address, net::TcpListener::bind)
+        .map_err(|source| StartError::bind(option, address, source))
 }
 
 /// The threads that answer requests.
