@@ -25,6 +25,7 @@ pub mod provider;
 pub mod random;
 pub mod regions;
 pub mod run;
+pub mod scripted;
 pub mod site;
 mod slot;
 pub mod stores;

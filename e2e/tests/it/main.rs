@@ -5,6 +5,7 @@ mod at_once;
 mod backups;
 mod client_tls;
 mod clients;
+mod clouds;
 mod cluster;
 mod costly;
 mod crash;

@@ -71,6 +71,13 @@ fn s3(store: &ObjectStore) -> Result<Clients, BucketError> {
         builder = builder.with_region(region);
     }
     check_s3(&builder)?;
+    if store.s3.is_virtual_hosted {
+        builder = virtual_hosted(builder, &store.uri.bucket)?;
+    }
+    if let Some(key) = &store.s3.kms_key {
+        check_word("kmsKeyId", key)?;
+        builder = builder.with_sse_kms_encryption(key);
+    }
     // Not all servers have bulk deletes, or tags.
     let builder = builder.with_disable_bulk_delete(true).with_disable_tagging(true);
     let builder = builder.with_client_options(options(store)?).with_retry(retries());
@@ -80,6 +87,17 @@ fn s3(store: &ObjectStore) -> Result<Clients, BucketError> {
     let with_checksums =
         builder.with_checksum_algorithm(Checksum::SHA256).build().map_err(failed)?;
     Ok(Clients { with_checksums: Some(with_checksums), ..Clients::of(plain) })
+}
+
+/// The builder expects an endpoint that has the bucket in its host already.
+fn virtual_hosted(builder: AmazonS3Builder, bucket: &str) -> Result<AmazonS3Builder, BucketError> {
+    use AmazonS3ConfigKey::{Endpoint, S3Endpoint};
+    let builder = builder.with_virtual_hosted_style_request(true);
+    let endpoint = [S3Endpoint, Endpoint].iter().find_map(|key| builder.get_config_value(key));
+    let with_bucket = |url: &str| url.replacen("://", &format!("://{bucket}."), 1);
+    let url = with_bucket(endpoint.as_deref().unwrap_or("https://s3.amazonaws.com"));
+    check_url("with virtualHosted, the bucket in front of the endpoint's name", &url)?;
+    Ok(if endpoint.is_some() { builder.with_config(S3Endpoint, url) } else { builder })
 }
 
 /// Asks the builder, because its values may come from the environment of the node.
@@ -131,16 +149,29 @@ fn azure(store: &ObjectStore) -> Result<Clients, BucketError> {
     }
     if let Some(endpoint) = &store.endpoint {
         builder = builder.with_endpoint(endpoint.clone());
+        let is_named = builder.get_config_value(&AzureConfigKey::AccountName).is_some();
+        if let Some(account) = account_of(endpoint).filter(|_| !is_named) {
+            builder = builder.with_account(account);
+        }
     }
     check_azure(&builder)?;
     let builder = builder.with_client_options(options(store)?).with_retry(retries());
     Ok(Clients::of(builder.with_container_name(&store.uri.bucket).build().map_err(failed)?))
 }
 
+/// The storage account of an endpoint such as `https://ACCOUNT.blob.core.windows.net`.
+fn account_of(endpoint: &str) -> Option<&str> {
+    let (account, rest) = endpoint.split_once("://")?.1.split_once('.')?;
+    rest.trim_start_matches("privatelink.").starts_with("blob.").then_some(account)
+}
+
 fn check_azure(builder: &MicrosoftAzureBuilder) -> Result<(), BucketError> {
     let value = |key| builder.get_config_value(&key);
     check_word("AZURE_STORAGE_TOKEN", &value(AzureConfigKey::Token).unwrap_or_default())?;
-    let Some(account) = value(AzureConfigKey::AccountName) else { return Ok(()) };
+    let account = value(AzureConfigKey::AccountName).ok_or_else(|| {
+        let remedy = "set the endpoint to https://ACCOUNT.blob.core.windows.net, or give AZURE_STORAGE_ACCOUNT_NAME";
+        BucketError::Failed(format!("the storage account is not named: {remedy}"))
+    })?;
     check_word("AZURE_STORAGE_ACCOUNT_NAME", &account)?;
     match value(AzureConfigKey::Endpoint) {
         Some(url) => check_url("the endpoint", &url),

@@ -31,6 +31,8 @@ pub struct ObjectStore {
     pub endpoint: Option<String>,
     /// The region that requests to S3 are signed for.
     pub region: Option<String>,
+    /// What only S3 has.
+    pub s3: S3Options,
     /// Certificates of authorities that are believed beside the system's, in PEM.
     pub ca: Option<String>,
     /// By their [names](CREDENTIALS). Without any, the identity of the node's pod or machine counts.
@@ -41,6 +43,15 @@ pub struct ObjectStore {
     pub limits: StoreLimits,
     /// What becomes of a new table of which it has an archive from another cluster.
     pub recover_from: RecoverFrom,
+}
+
+/// How requests to S3 are made.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct S3Options {
+    /// Whether the bucket is named by the host, and not by the path.
+    pub is_virtual_hosted: bool,
+    /// The key of KMS that each upload asks the server to encrypt with.
+    pub kms_key: Option<String>,
 }
 
 /// What must not be in a log.
@@ -165,6 +176,7 @@ impl ObjectStore {
             uri,
             endpoint: None,
             region: None,
+            s3: S3Options::default(),
             ca: None,
             credentials: Hidden::default(),
             keys: Hidden::default(),

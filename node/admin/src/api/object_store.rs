@@ -6,7 +6,7 @@ use std::time::Duration;
 #[cfg(feature = "schema")]
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use stator_model::object_store::CREDENTIALS;
+use stator_model::object_store::{CREDENTIALS, S3Options};
 use stator_model::{self as model, Hidden, RecoverFrom, StoreKind, StoreLimits, StoreUri};
 
 use super::SecretKey;
@@ -22,6 +22,8 @@ pub const RECOVER_NOTHING: &str = "None";
 const KEYS: usize = 100;
 /// Bytes of `caCertificate`, and of one credential, at most.
 const TEXT_BYTES: usize = 65_536;
+/// Bytes of `kmsKeyId`, at most, as in the API of KMS.
+const KMS_KEY_BYTES: usize = 2048;
 
 /// Where an object store is, and how it is used: all that is no secret.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,6 +48,13 @@ pub struct StoreSettings {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(length(max = 64), regex(pattern = r"^[\w-]+$")))]
     pub region: Option<String>,
+    /// If true, requests to S3 go to `BUCKET.HOST`, as some servers demand. They go to `HOST/BUCKET` if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub virtual_hosted: Option<bool>,
+    /// The id, alias or ARN of a key of KMS. Each upload to S3 asks for SSE-KMS with it. If absent, the bucket's default applies.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "schema", schemars(length(max = 2048), regex(pattern = r"^[!-~]+$")))]
+    pub kms_key_id: Option<String>,
     /// Certificates of authorities to trust besides the public ones, in PEM.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(length(max = 65_536)))]
@@ -169,7 +178,9 @@ impl DeclareStore {
         let uri = uri.parse::<StoreUri>();
         let uri = uri.map_err(|error| violations.add("spec.uri", error.to_string())).ok();
         self.spec.check_server(&mut violations);
-        let credentials = self.credentials(uri.as_ref().map(|uri| uri.kind), &mut violations);
+        let kind = uri.as_ref().map(|uri| uri.kind);
+        let s3 = self.spec.s3_options(kind, &mut violations);
+        let credentials = self.credentials(kind, &mut violations);
         let keys = self.keys(&mut violations);
         let limits = limits.clone().unwrap_or_default().validate(&mut violations);
         let recover_from = self.spec.recover_from(&mut violations);
@@ -179,6 +190,7 @@ impl DeclareStore {
                 uri,
                 endpoint: endpoint.as_deref().map(|it| it.trim_end_matches('/').to_owned()),
                 region: region.clone(),
+                s3,
                 ca: ca_certificate.clone(),
                 credentials: Hidden(credentials),
                 keys: Hidden(keys),
@@ -275,6 +287,26 @@ impl StoreSettings {
             let problem = format!("has certificates in PEM, of at most {TEXT_BYTES} bytes");
             violations.add("spec.caCertificate", problem);
         }
+    }
+
+    fn s3_options(&self, kind: Option<StoreKind>, violations: &mut Violations) -> S3Options {
+        let is_virtual_hosted = self.virtual_hosted == Some(true);
+        let given = [
+            ("spec.virtualHosted", is_virtual_hosted),
+            ("spec.kmsKeyId", self.kms_key_id.is_some()),
+        ];
+        for (field, is_given) in given {
+            if is_given && kind.is_some_and(|kind| kind != StoreKind::S3) {
+                violations.add(field, "is only for s3://");
+            }
+        }
+        let is_key = |it: &String| {
+            (1..=KMS_KEY_BYTES).contains(&it.len()) && it.bytes().all(|it| it.is_ascii_graphic())
+        };
+        if !self.kms_key_id.as_ref().is_none_or(is_key) {
+            violations.add("spec.kmsKeyId", "is the id, alias or ARN of a key, without spaces");
+        }
+        S3Options { is_virtual_hosted, kms_key: self.kms_key_id.clone() }
     }
 
     fn recover_from(&self, violations: &mut Violations) -> RecoverFrom {

@@ -48,3 +48,20 @@ fn a_credential_that_no_request_can_have_is_refused_by_its_name_alone() {
     let refusal = refusal("gs://b", None, &[("GOOGLE_SERVICE_ACCOUNT_KEY", key)]);
     assert!(refusal.starts_with("gcs_base_url"), "{refusal}");
 }
+
+#[test]
+fn the_account_of_azure_is_named_by_a_credential_or_by_the_endpoint() {
+    let key = [("AZURE_STORAGE_ACCOUNT_KEY", "a2V5")];
+    assert!(refusal("az://b", None, &key).starts_with("the storage account is not named"));
+    assert_eq!(refusal("az://b", Some("http://shop.blob.example"), &key), "");
+}
+
+#[test]
+fn a_virtual_hosted_bucket_needs_a_server_with_a_name() {
+    for endpoint in ["http://127.0.0.1:9000", "http://[::1]:9000"] {
+        let mut store = ObjectStore::new("default", "s3://b".parse().unwrap());
+        (store.endpoint, store.s3.is_virtual_hosted) = (Some(endpoint.to_owned()), true);
+        let refusal = stator_bucket::connect(&store).err().unwrap().to_string();
+        assert!(refusal.starts_with("with virtualHosted"), "{refusal}");
+    }
+}

@@ -10,6 +10,7 @@
 
 use std::sync::Arc;
 
+use stator_model::object_store::S3Options;
 use stator_model::{
     Archiving, Backup, BackupId, BackupKind, BackupState, DEFAULT_STORE, ObjectStore, RecoveryDays,
     TableDescription, TableSize, TableStatus, UnixMillis, archive::DAY_MILLIS,
@@ -31,6 +32,9 @@ impl Catalog {
         command: &ArchiveCommand,
         now: UnixMillis,
     ) -> Result<Decision, Refusal> {
+        if let ArchiveCommand::PutStore(store) | ArchiveCommand::MoveStore(store) = command {
+            self.check_level(store.s3 != S3Options::default(), FeatureLevel::S3_OPTIONS)?;
+        }
         match command {
             ArchiveCommand::MoveStore(store) if self.object_store(&store.name).is_some() => {
                 Ok(set(vec![Change::PutObjectStore(Arc::clone(store))]))

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
+use stator_model::object_store::S3Options;
 use stator_model::{ClusterId, Hidden, ObjectStore, RecoverFrom, StoreLimits};
 
 use super::{array, open, parse, seal};
@@ -35,6 +36,11 @@ struct Store {
     /// The id of a cluster. Empty: nothing is recovered. Absent: undecided.
     #[prost(bytes = "vec", optional, tag = "10")]
     recover_from: Option<Vec<u8>>,
+    /// This and the next from [`FeatureLevel::S3_OPTIONS`](crate::FeatureLevel::S3_OPTIONS) on.
+    #[prost(bool, tag = "11")]
+    is_virtual_hosted: bool,
+    #[prost(string, optional, tag = "12")]
+    kms_key: Option<String>,
 }
 
 pub(crate) fn encode(store: &ObjectStore) -> Bytes {
@@ -42,6 +48,8 @@ pub(crate) fn encode(store: &ObjectStore) -> Bytes {
         uri: store.uri.to_string(),
         endpoint: store.endpoint.clone(),
         region: store.region.clone(),
+        is_virtual_hosted: store.s3.is_virtual_hosted,
+        kms_key: store.s3.kms_key.clone(),
         ca: store.ca.clone(),
         credentials: store.credentials.0.clone(),
         keys: store.keys.0.iter().map(|(number, key)| (*number, key.to_vec())).collect(),
@@ -68,6 +76,7 @@ pub(crate) fn decode(name: String, value: &[u8]) -> Result<ObjectStore, Error> {
         uri: message.uri.parse().map_err(|_| Error::Field { record: KIND, field: "uri" })?,
         endpoint: message.endpoint,
         region: message.region,
+        s3: S3Options { is_virtual_hosted: message.is_virtual_hosted, kms_key: message.kms_key },
         ca: message.ca,
         credentials: Hidden(message.credentials),
         keys: Hidden(message.keys.iter().map(key).collect::<Result<_, Error>>()?),
@@ -99,7 +108,11 @@ mod tests {
             \x32\x24\x08\x02\x12\x20kkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkk\
             \x38\x80\x80\x80\x20\x40\x14\x48\x88\x27\x52\x00";
         assert_eq!(encode(&store), golden.as_slice());
-        assert_eq!(decode("default".to_owned(), golden), Ok(store));
+        assert_eq!(decode("default".to_owned(), golden), Ok(store.clone()));
+        store.s3 = S3Options { is_virtual_hosted: true, kms_key: Some("k".to_owned()) };
+        let golden = [golden.as_slice(), b"\x58\x01\x62\x01k"].concat();
+        assert_eq!(encode(&store), golden);
+        assert_eq!(decode("default".to_owned(), &golden), Ok(store));
         assert!(decode(String::new(), b"\x01").is_err() && decode(String::new(), b"\x02").is_err());
     }
 }

@@ -33,6 +33,12 @@ pub struct PutStore {
     /// The region of an S3 bucket
     #[arg(long)]
     pub region: Option<String>,
+    /// Send requests to S3 to BUCKET.HOST [default: to HOST/BUCKET]
+    #[arg(long)]
+    pub virtual_hosted: bool,
+    /// Have S3 encrypt each upload with this key of KMS: its id, alias or ARN [default: as the bucket does]
+    #[arg(long, value_name = "KEY")]
+    pub kms_key_id: Option<String>,
     /// Certificates of authorities to trust besides the public ones, in PEM
     #[arg(long, value_name = "FILE")]
     pub ca_certificate: Option<PathBuf>,

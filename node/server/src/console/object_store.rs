@@ -49,6 +49,8 @@ fn declaration(options: &PutStore) -> Result<DeclareStore, Error> {
         uri: options.uri.clone(),
         endpoint: options.endpoint.clone(),
         region: options.region.clone(),
+        virtual_hosted: options.virtual_hosted.then_some(true),
+        kms_key_id: options.kms_key_id.clone(),
         ca_certificate: options.ca_certificate.as_deref().map(read).transpose()?,
         limits: Some(UploadLimits {
             bytes_per_second: options.bytes_per_second.clone(),

@@ -50,6 +50,8 @@ fn a_violation_names_its_field_and_no_secret() {
         (spec("endpoint", json!(format!("http://me:{SECRET}@host"))), "spec.endpoint"),
         (spec("region", json!("")), "spec.region"),
         (spec("caCertificate", json!(SECRET)), "spec.caCertificate"),
+        (spec("kmsKeyId", json!("alias/a\n")), "spec.kmsKeyId"),
+        (json!({"spec": {"uri": "gs://b", "virtualHosted": true}}), "spec.virtualHosted"),
         (spec("recoverFrom", json!("none")), "spec.recoverFrom"),
         (spec("limits", json!({"bytesPerSecond": "0Mi"})), "spec.limits.bytesPerSecond"),
         (spec("limits", json!({"uploadsPerSecond": 0})), "spec.limits.uploadsPerSecond"),

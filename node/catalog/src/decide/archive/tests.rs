@@ -222,6 +222,17 @@ fn a_store_that_is_needed_stays_where_it_is() {
 }
 
 #[test]
+fn options_of_s3_wait_until_all_nodes_would_keep_them() {
+    let mut store = ObjectStore::new(DEFAULT_STORE, "s3://b".parse().unwrap());
+    store.s3.kms_key = Some("alias/backups".to_owned());
+    for command in [ArchiveCommand::PutStore, ArchiveCommand::MoveStore] {
+        let command = Command::Archive(command(store.clone().into()));
+        assert!(formed(FeatureLevel::SHARED_PACKS).decide(&command, NOW).is_err());
+        assert!(formed(FeatureLevel::S3_OPTIONS).decide(&command, NOW).is_ok());
+    }
+}
+
+#[test]
 fn the_bytes_of_a_backup_are_golden() {
     let mut rig = Rig::new();
     rig.set_recovery(3);
