@@ -6,10 +6,13 @@ use std::process::Stdio;
 use std::time::Duration;
 use std::{env, fs};
 
+use base64::Engine as _;
+use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use serde_json::{Value, json};
 use stator_e2e::cluster::{Cluster, free_addresses};
 use stator_e2e::encryption::{assert_readable, make_table_under, until_all_report};
 use stator_e2e::run::{cases, evidence};
+use stator_e2e::scripted::Scripted;
 use stator_e2e::wait::until_ok;
 use stator_e2e::writers::{Writers, put};
 use tempfile::TempDir;
@@ -70,9 +73,41 @@ impl Vault {
     }
 
     async fn new_token(&self) -> String {
-        let token = self.run("token create -policy=stator -field=token").await;
+        self.new_token_with("-ttl=24h").await
+    }
+
+    async fn new_token_with(&self, option: &str) -> String {
+        let token = self.run(&format!("token create -policy=stator -field=token {option}")).await;
         fs::write(self.file("token"), format!("{token}\n")).expect("there is room");
         token
+    }
+
+    /// The entry of `encryption.keys` for its key.
+    fn key(&self, login: &Value) -> Value {
+        let (token, authority) = (self.file("token"), self.file("vault-ca.pem"));
+        let key = json!({"address": self.address, "key": "stator", "tokenFile": token, "login": login, "authority": authority});
+        json!({"name": "vault", "vault": key})
+    }
+
+    /// Waits until a token that is made now, with this lifetime, has ended.
+    async fn outlive(&self, lifetime: &str) {
+        let token = self.run(&format!("token create -field=token -ttl={lifetime}")).await;
+        until_ok(LIMIT, async || match self.try_run(&format!("token lookup {token}")).await {
+            Ok(_) => Err("the token is still valid".to_owned()),
+            Err(_) => Ok(()),
+        })
+        .await;
+    }
+
+    /// Fails unless the nodes take a new version of the key, and start again.
+    async fn assert_is_reached(&self, cluster: &mut Cluster) {
+        self.run("write -f transit/keys/stator/rotate").await;
+        until_all_report(cluster, r#"stator_encryption_key_info{key="vault",version="v2"} 1"#)
+            .await;
+        cluster.kill_all().await;
+        cluster.start_all_again().await;
+        assert_readable(&cluster.retrying_client(), "cards").await;
+        cluster.assert_sound();
     }
 
     fn file(&self, name: &str) -> PathBuf {
@@ -111,8 +146,7 @@ impl Vault {
 async fn nodes_serve_while_vault_is_away_and_follow_its_keys_and_tokens() {
     let vault = Vault::start().await;
     let first_token = vault.new_token().await;
-    let key = json!({"address": vault.address, "key": "stator", "tokenFile": vault.file("token"), "authority": vault.file("vault-ca.pem")});
-    let mut cluster = cluster_with(json!({"name": "vault", "vault": key})).await;
+    let mut cluster = cluster_with(vault.key(&Value::Null)).await;
     let client = cluster.retrying_client();
     make_table_under(&client, "before", "vault").await;
 
@@ -147,6 +181,63 @@ async fn nodes_serve_while_vault_is_away_and_follow_its_keys_and_tokens() {
     assert!(!cluster.site(0).log().contains(&first_token));
     evidence("vault", &[("minutes_without_vault", &minutes), ("failed_writes", &failed)]);
     cluster.assert_sound();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn nodes_renew_a_token_that_would_have_ended() {
+    let vault = Vault::start().await;
+    vault.new_token_with("-period=15s").await;
+    let mut cluster = cluster_with(vault.key(&Value::Null)).await;
+    make_table_under(&cluster.retrying_client(), "cards", "vault").await;
+    vault.outlive("30s").await;
+    vault.assert_is_reached(&mut cluster).await;
+}
+
+/// Vault leaves the signature to the API server.
+fn service_account_token() -> String {
+    let claims = json!({
+        "sub": "system:serviceaccount:shop:stator-nodes",
+        "aud": ["vault"],
+        "kubernetes.io": {"namespace": "shop", "serviceaccount": {"name": "stator-nodes", "uid": "1"}},
+    });
+    let parts = [json!({"alg": "RS256"}), claims, json!("signature")];
+    parts.map(|part| BASE64_URL_SAFE_NO_PAD.encode(part.to_string())).join(".")
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn nodes_log_in_by_kubernetes_and_again_when_their_token_can_be_renewed_no_more() {
+    let api_server = Scripted::start(|_| {
+        let user = json!({"username": "system:serviceaccount:shop:stator-nodes", "uid": "1"});
+        let status = json!({"authenticated": true, "user": user, "audiences": ["vault"]});
+        (201, json!({"status": status}).to_string())
+    })
+    .await;
+    let (vault, host) = (Vault::start().await, api_server.address);
+    vault.run("auth enable kubernetes").await;
+    let config = format!(
+        "kubernetes_host=http://{host} disable_local_ca_jwt=true kubernetes_ca_cert=@vault-ca.pem"
+    );
+    vault.run(&format!("write auth/kubernetes/config {config}")).await;
+    vault
+        .run(
+            "write auth/kubernetes/role/shop bound_service_account_names=stator-nodes \
+             bound_service_account_namespaces=shop audience=vault token_policies=stator token_ttl=10s token_max_ttl=20s",
+        )
+        .await;
+    fs::write(vault.file("token"), service_account_token()).unwrap();
+    let mut cluster = cluster_with(vault.key(&json!({"role": "shop"}))).await;
+    make_table_under(&cluster.retrying_client(), "cards", "vault").await;
+    vault.outlive("30s").await;
+    // Meanwhile each node has made some hundred calls.
+    let logins = api_server.requests_with("tokenreviews").len();
+    assert!((2 * cluster.size()..10 * cluster.size()).contains(&logins), "{logins}");
+    vault.assert_is_reached(&mut cluster).await;
+
+    vault.run("delete auth/kubernetes/role/shop").await;
+    cluster.kill(0).await;
+    let refusal = cluster.site(0).refused_start().await;
+    assert!(refusal.contains(r#"the login as "shop" at auth/kubernetes"#), "{refusal}");
+    evidence("vault-login", &[("seconds", &30), ("maximum_lifetime", &20), ("logins", &logins)]);
 }
 
 fn plugin(socket: &Path) -> Child {

@@ -27,4 +27,4 @@ pub use error::Error;
 pub use keyring::{Keyring, Keys};
 pub use roots::Refreshed;
 pub use scratch::Scrambled;
-pub use service::{Service, Vault};
+pub use service::{Login, Service, Token, Vault};

@@ -9,15 +9,15 @@ use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-pub use vault::Vault;
+pub use vault::{Login, Token, Vault};
 
 use crate::key::Secret;
 
 /// How long a service may take to answer.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// See the module.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// Where a key is that wraps root keys.
+#[derive(Clone, Debug)]
 pub enum Service {
     /// A folder with a file for each key, as a mounted Secret has them.
     Folder(PathBuf),

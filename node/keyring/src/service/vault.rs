@@ -1,17 +1,22 @@
 //! The transit engine of Vault ("Transit secrets engine (API)").
 
+mod api;
+mod token;
+
 use std::path::PathBuf;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
-use reqwest::Certificate;
+use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use super::{Wrapped, client, read, with_causes};
+use self::api::{Api, Failure};
+pub use self::token::{Login, Token};
+use super::Wrapped;
 use crate::key::Secret;
 
 /// One key there.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Vault {
     /// Such as `https://vault.example.com:8200`.
     pub address: String,
@@ -19,8 +24,8 @@ pub struct Vault {
     pub mount: String,
     /// The name of the key.
     pub key: String,
-    /// A file with a token that may encrypt and decrypt with it.
-    pub token_file: PathBuf,
+    /// A token that may encrypt and decrypt with it.
+    pub token: Token,
     /// Certificates of the authority of the server; those of the system if `None`.
     pub authority: Option<PathBuf>,
 }
@@ -43,34 +48,18 @@ impl Vault {
 
     /// Returns one member of the answer's data.
     async fn call(&self, action: &str, body: Value, member: &str) -> Result<String, String> {
-        let client = match &self.authority {
-            Some(path) => client().tls_certs_only(
-                Certificate::from_pem_bundle(read(path)?.as_bytes()).map_err(with_causes)?,
-            ),
-            // A machine may have no certificates at all.
-            None if self.address.starts_with("http://") => client().tls_certs_only([]),
-            None => client(),
+        let api = Api::new(&self.address, self.authority.as_deref())?;
+        let path = format!("{}/{action}/{}", self.mount, self.key);
+        let send = async || api.post(&path, Some(&self.token.current(&api).await?), &body).await;
+        let answer = match send().await {
+            // The token has reached its maximum lifetime, or was revoked.
+            Err(Failure::Refused { status: StatusCode::FORBIDDEN, .. }) if self.token.log_out() => {
+                send().await
+            }
+            answer => answer,
         };
-        let url = format!(
-            "{}/v1/{}/{action}/{}",
-            self.address.trim_end_matches('/'),
-            self.mount,
-            self.key
-        );
-        let request = client.build().map_err(with_causes)?.post(url).body(body.to_string());
-        let response = request
-            .header("x-vault-token", read(&self.token_file)?)
-            .send()
-            .await
-            .map_err(with_causes)?;
-        let status = response.status();
-        let answer: Value = serde_json::from_slice(&response.bytes().await.map_err(with_causes)?)
-            .unwrap_or_default();
-        let found = answer
-            .get("data")
-            .and_then(|data| data.get(member)?.as_str())
-            .filter(|_| status.is_success());
-        let errors = || answer.get("errors").map(Value::to_string).unwrap_or_default();
-        found.map(str::to_owned).ok_or_else(|| format!("Vault answers {status} {}", errors()))
+        let answer = answer.map_err(|failure| failure.to_string())?;
+        let found = answer.get("data").and_then(|data| data.get(member)?.as_str());
+        found.map(str::to_owned).ok_or_else(|| format!("Vault's answer has no {member}"))
     }
 }

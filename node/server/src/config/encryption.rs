@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use serde::Deserialize;
-use stator_keyring::Service;
+use stator_keyring::{Service, Token};
 use stator_operation::TableKeys;
 
 use super::Problem;
@@ -17,7 +17,7 @@ use super::Problem;
 pub struct Encryption {
     /// The first is the cluster's key. A table may name another in `SSESpecification`, as `alias/NAME`.
     pub keys: Vec<Key>,
-    /// How often each is asked whether it still answers, and has a new version: a time such as `1m`, which it is if absent.
+    /// How often each key is checked for a new version. A token of Vault has to last more than twice as long. Default: `1m`.
     #[serde(default = "check_every", deserialize_with = "super::repair::certain_time")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub check_every: Duration,
@@ -45,14 +45,27 @@ pub struct Key {
 pub struct Vault {
     /// Such as `https://vault.example.com:8200`.
     pub address: String,
-    /// Where the engine is mounted: `transit`, if absent.
+    /// Where the engine is mounted. Default: `transit`.
     pub mount: Option<String>,
     /// The name of the key there.
     pub key: String,
-    /// A file with a token that may encrypt and decrypt with it. It is read for each call.
+    /// A file with a token that may encrypt and decrypt with it; with `login`, with the token of a ServiceAccount. It may be replaced at any time.
     pub token_file: PathBuf,
-    /// The certificates of the server's authority, in PEM; those of the system if absent.
+    /// Logs in by the auth method `kubernetes` or `jwt`.
+    pub login: Option<Login>,
+    /// The certificates of the server's authority, in PEM. Default: those of the system.
     pub authority: Option<PathBuf>,
+}
+
+/// `login`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Login {
+    /// The role in Vault.
+    pub role: String,
+    /// Where the method is mounted. Default: `kubernetes`.
+    pub mount: Option<String>,
 }
 
 impl Encryption {
@@ -104,19 +117,21 @@ impl Key {
     fn service(&self) -> Option<Service> {
         match (self.folder.clone(), self.vault.clone(), self.plugin.clone()) {
             (Some(folder), None, None) => Some(Service::Folder(folder)),
-            (None, Some(Vault { address, mount, key, token_file, authority }), None) => {
-                let mount = mount.unwrap_or_else(|| "transit".to_owned());
-                Some(Service::Vault(stator_keyring::Vault {
-                    address,
-                    mount,
-                    key,
-                    token_file,
-                    authority,
-                }))
-            }
+            (None, Some(vault), None) => Some(Service::Vault(vault.into())),
             (None, None, Some(socket)) => Some(Service::Plugin(socket)),
             _ => None,
         }
+    }
+}
+
+impl From<Vault> for stator_keyring::Vault {
+    fn from(Vault { address, mount, key, token_file, login, authority }: Vault) -> Self {
+        let login = login.map(|Login { role, mount }| stator_keyring::Login {
+            mount: mount.unwrap_or_else(|| "kubernetes".to_owned()),
+            role,
+        });
+        let mount = mount.unwrap_or_else(|| "transit".to_owned());
+        Self { address, mount, key, token: Token::new(token_file, login), authority }
     }
 }
 
