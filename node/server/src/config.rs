@@ -77,7 +77,7 @@ pub struct Config {
     pub data: Storage,
     /// Where the node listens.
     pub listen: Listen,
-    /// Where others reach it: where it listens, if absent.
+    /// Where others reach it. Default: as `listen`.
     #[serde(default)]
     pub advertise: Advertise,
     /// `host:port` of peer ports to begin with. A name may stand for several nodes.
@@ -85,7 +85,7 @@ pub struct Config {
     pub seeds: Vec<String>,
     /// Mutual TLS between nodes, and for the admin API. It may be absent only if `listen.peer` and `listen.admin` are on loopback.
     pub tls: Option<Tls>,
-    /// TLS for clients. They speak plain HTTP if absent.
+    /// TLS for clients. Default: plain HTTP.
     pub client_tls: Option<ClientTls>,
     /// The keys that encrypt the data directory. It cannot be added to, or taken from, a directory that exists.
     pub encryption: Option<Encryption>,
@@ -104,22 +104,22 @@ pub struct Config {
     /// How often background work is done: each from `1s` to `10m`, unless it says otherwise. Shorter intervals suit tests, and cost more CPU.
     #[serde(default)]
     pub intervals: Intervals,
-    /// The AWS region to answer as: `us-east-1`, if absent.
+    /// The AWS region to answer as. Default: `us-east-1`.
     #[serde(default = "region")]
     pub region: String,
-    /// The AWS account to answer as, the same on all nodes: `000000000000`, if absent. ARNs with that one always match, too.
+    /// The AWS account to answer as, the same on all nodes. ARNs with the default always match, too. Default: `000000000000`.
     #[serde(default = "default_account", deserialize_with = "account")]
     pub account: String,
-    /// The regions that clients may sign for; any if none is named.
+    /// The regions that clients may sign for. Default: any.
     #[serde(default)]
     pub accepted_regions: Vec<String>,
-    /// How old what an eventually consistent read finds may be: 1000, if absent. With 0 only leaders answer.
+    /// How old the answer to an eventually consistent read may be. With 0 only leaders answer. Default: 1000.
     #[serde(default = "max_staleness_millis")]
     pub max_staleness_millis: u32,
-    /// How much memory the store takes: a share of what there is, if absent.
+    /// How much memory the store takes.
     #[serde(default)]
     pub memory: Memory,
-    /// For how long a node serves after SIGTERM while `/readyz` fails, so that load balancers can notice. 5, if absent.
+    /// For how long a node serves after SIGTERM while `/readyz` fails, so that load balancers can notice. Default: 5.
     #[serde(default = "shutdown_delay_seconds")]
     pub shutdown_delay_seconds: u16,
 }
@@ -147,7 +147,7 @@ pub struct Node {
     /// Its failure domain, such as a rack or an availability zone. Replicas are spread over zones.
     #[serde(default)]
     pub zone: String,
-    /// The NodePool that it belongs to: `default`, if absent.
+    /// The NodePool that it belongs to. Default: `default`.
     #[serde(default = "pool")]
     pub pool: String,
 }
@@ -193,7 +193,7 @@ pub struct Tls {
     pub key: PathBuf,
     /// The certificates of the authority that all nodes are signed by.
     pub authority: PathBuf,
-    /// Whether `/metrics` needs a client certificate too: metrics have the names of tables. False if absent.
+    /// Whether `/metrics` needs a client certificate too: metrics have the names of tables. Default: false.
     #[serde(default)]
     pub protect_metrics: bool,
 }

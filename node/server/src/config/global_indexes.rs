@@ -13,11 +13,11 @@ use super::repair::certain_time;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct GlobalIndexes {
-    /// How long a change may wait for an index. If it waits longer, writes that concern the index are refused. `10s`, if absent.
+    /// How long a change may wait for an index. If it waits longer, writes that concern the index are refused. Default: `10s`.
     #[serde(deserialize_with = "certain_time")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub max_lag: Duration,
-    /// Mebibytes of changes of a partition that may wait: 64, if absent.
+    /// Mebibytes of changes of a partition that may wait. Default: 64.
     pub max_lag_mib: NonZeroU32,
 }
 

@@ -17,23 +17,23 @@ const LONGEST: Duration = Duration::from_mins(10);
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Intervals {
-    /// How often expired items are deleted: `5s`, if absent.
+    /// How often expired items are deleted. Default: `5s`.
     #[serde(deserialize_with = "interval")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub expiry: Duration,
-    /// How often change logs are trimmed, and existing items are prepared for a new time to live: `10s`, if absent.
+    /// How often change logs are trimmed, and existing items are prepared for a new time to live. Default: `10s`.
     #[serde(deserialize_with = "interval")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub upkeep: Duration,
-    /// How often partitions are checked for a split. One is split for its load after three hot intervals in a row. `5s`, if absent.
+    /// How often partitions are checked for a split. One is split for its load after three hot intervals in a row. Default: `5s`.
     #[serde(deserialize_with = "interval")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub load: Duration,
-    /// How often the regions of a global table exchange their state while it does not change: `5s`, if absent.
+    /// How often the regions of a global table exchange their state while it does not change. Default: `5s`.
     #[serde(deserialize_with = "interval")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub regions: Duration,
-    /// How often archives are checked and rolled up, and what nothing needs is deleted: up to `1h`, and that if absent.
+    /// How often archives are checked and rolled up, and what nothing needs is deleted, up to `1h`. Default: `1h`.
     #[serde(deserialize_with = "archive_interval")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub archive: Duration,

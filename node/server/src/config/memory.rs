@@ -28,9 +28,9 @@ const ASKED_FOR: &str = "STATOR_MEMORY_REQUEST";
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Memory {
-    /// Mebibytes of the cache for reads: a quarter of the available memory, if absent.
+    /// Mebibytes of the cache for reads. Default: a quarter of the available memory.
     pub cache_mib: Option<NonZeroU32>,
-    /// Mebibytes of the buffer for writes: a sixteenth of the available memory, from 32 to 256, if absent.
+    /// Mebibytes of the buffer for writes. Default: a sixteenth of the available memory, from 32 to 256.
     pub write_buffer_mib: Option<NonZeroU32>,
 }
 

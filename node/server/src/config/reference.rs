@@ -11,12 +11,13 @@ const HEAD: &str = "\
 # Configuration of a node
 
 Every field of the file that `stator-node serve --config FILE` reads. It is YAML; a field that is not known is refused with its line.
-[nodes.md](../operations/nodes.md) shows such files at work, and what to do with `${NAME}` in them.
+[nodes.md](../operations/nodes.md) shows such files at work, and what to do with `${NAME}` in them. An address of IPv6 has brackets
+and quotes; `\"[::]:8000\"` listens on all addresses of both families.
 
 This page is made from the types by `STATOR_REWRITE=1 cargo test -p stator-server --lib reference`.
 
-| field | type | what it means |
-|---|---|---|
+| field | type | default | what it means |
+|---|---|---|---|
 ";
 
 fn page() -> String {
@@ -31,8 +32,9 @@ fn rows(path: &str, object: &Value) -> String {
     let row = |(name, field): (&String, &Value)| {
         let need = if required.contains(&Value::from(name.as_str())) { ", required" } else { "" };
         let meaning = field["description"].as_str().unwrap_or_default().replace('\n', " ");
-        let path = format!("{path}{name}");
-        let row = format!("| `{path}` | {}{need} | {meaning} |\n", kind(field));
+        let (meaning, default) = meaning.split_once(" Default: ").unwrap_or((&meaning, ""));
+        let (path, default) = (format!("{path}{name}"), default.trim_end_matches('.'));
+        let row = format!("| `{path}` | {}{need} | {default} | {meaning} |\n", kind(field));
         row + &rows(&format!("{path}."), field) + &rows(&format!("{path}[]."), &field["items"])
     };
     object["properties"].as_object().into_iter().flatten().map(row).collect()

@@ -17,11 +17,11 @@ const MIB_PER_SECOND: NonZeroU32 = NonZeroU32::MIN.saturating_add(31);
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Repair {
-    /// How long a node may be silent before others take its place: a time such as `30m`, which it is if absent, or `never`.
+    /// How long a node may be silent before others take its place: a time, or `never`. Default: `30m`.
     #[serde(deserialize_with = "time")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub after: Option<Duration>,
-    /// Mebibytes of replicas that a node sends to others in a second, at most: 32, if absent.
+    /// Mebibytes of replicas that a node sends to others in a second, at most. Default: 32.
     pub mib_per_second: NonZeroU32,
 }
 

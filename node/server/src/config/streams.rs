@@ -13,13 +13,13 @@ use super::repair::certain_time;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Streams {
-    /// How long a shard takes records: `4h`, if absent.
+    /// How long a shard takes records. Default: `4h`.
     #[serde(deserialize_with = "certain_time")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub shard_age: Duration,
-    /// Mebibytes of records after which a shard ends early: 1024, if absent.
+    /// Mebibytes of records after which a shard ends early. Default: 1024.
     pub shard_mib: NonZeroU32,
-    /// Whether records stay for 24 hours even if the disk is nearly full, so that writes are refused. If absent, the oldest go.
+    /// Whether records stay for 24 hours even if the disk is nearly full, so that writes are refused. Otherwise the oldest go. Default: false.
     pub keep_when_full: bool,
 }
 
