@@ -82,6 +82,13 @@ spec:
                 required:
                 - name
                 type: object
+              kmsKeyId:
+                description: >-
+                  The id, alias or ARN of a key of KMS. Each upload to S3 asks for SSE-KMS with
+                  it. If absent, the bucket's default applies.
+                maxLength: 2048
+                pattern: ^[!-~]+$
+                type: string
               limits:
                 description: How much each node uploads.
                 properties:
@@ -123,6 +130,11 @@ spec:
                 maxLength: 512
                 pattern: ^(s3|gs|az)://[\w.-]+(/[\w.-]+)*/?$
                 type: string
+              virtualHosted:
+                description: >-
+                  If true, requests to S3 go to `BUCKET.HOST`, as some servers demand. They go to
+                  `HOST/BUCKET` if absent.
+                type: boolean
             required:
             - uri
             type: object

@@ -21,7 +21,7 @@ operator:
   # The level of its logs: error, warn, info, debug or trace; also by module, as in `info,stator_operator=debug`.
   log: info
 
-# The image of the database's nodes. When it changes, pools without an image of their own are upgraded.
+# The image of the database's nodes. When it changes, pools without an image of their own are upgraded, one at a time.
 node:
   image: {repository: localhost/stator/node, tag: ""}
 
@@ -60,7 +60,17 @@ mirrorApiTables: true
 
 # The Prometheus that scrapes the nodes, such as http://prometheus-operated.monitoring:9090. Auto-scaling then goes by its metrics, which need the
 # labels `namespace` and `pod`, as `podMonitor` gives them. If it is empty, the operator scrapes the nodes itself.
-prometheus: {url: ""}
+prometheus:
+  url: ""
+  # The certificates of its authority, in PEM; the public ones if this is empty.
+  caCertificate: ""
+  # The bearer token for it: the entry `token` of a Secret in the namespace of the operator, or the token of the operator's ServiceAccount.
+  tokenSecret: ""
+  serviceAccountToken: false
+  # The tenant of Mimir or Cortex.
+  tenant: ""
+  # If it has several Kubernetes clusters: the labels of this one's series, such as {cluster: eu-1}.
+  labels: {}
 
 # The windows of auto-scaling, each in s, m or h.
 autoScaling:

@@ -1,10 +1,10 @@
 //! The command line of `stator-operator`. Every option can also be an environment variable.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use axum::http::Uri;
+use axum::http::{HeaderValue, Uri};
 use clap::{ArgAction, Args, Parser, ValueEnum};
 
 /// The operator of Stator, the DynamoDB-compatible database, on Kubernetes
@@ -36,9 +36,13 @@ pub struct Cli {
     #[arg(long, env = "STATOR_MIRROR_TABLES", value_name = "BOOL", default_value_t = true, action = ArgAction::Set)]
     pub mirror_tables: bool,
 
-    /// Address and port for /healthz, /readyz and /metrics
-    #[arg(long, env = "STATOR_LISTEN", value_name = "ADDR", default_value_t = everywhere(8080))]
-    pub listen: SocketAddr,
+    /// Address and port for /healthz, /readyz and /metrics [default: port 8080 of all addresses]
+    #[arg(long, env = "STATOR_LISTEN", value_name = "ADDR")]
+    pub listen: Option<SocketAddr>,
+
+    /// The addresses of the operator's pod, separated by commas. If one is of IPv6, the operator and the nodes listen on IPv6, too
+    #[arg(long, env = "POD_IPS", value_name = "IP,...", value_delimiter = ',')]
+    pub pod_ips: Vec<IpAddr>,
 
     /// The name of the operator's pod, if it runs in one. Of several pods in a namespace, one works and the others wait
     #[arg(long, env = "POD_NAME", value_name = "NAME", requires = "pod_namespace")]
@@ -51,6 +55,23 @@ pub struct Cli {
     /// How log lines on stderr look. RUST_LOG chooses which ones there are (default: info)
     #[arg(long, env = "STATOR_LOG_FORMAT", value_enum, default_value_t = LogFormat::Text)]
     pub log_format: LogFormat,
+}
+
+impl Cli {
+    /// Whether pods have addresses of IPv6.
+    pub fn has_ipv6(&self) -> bool {
+        self.pod_ips.iter().any(IpAddr::is_ipv6)
+    }
+
+    /// Where the operator listens.
+    pub fn address(&self) -> SocketAddr {
+        let all: IpAddr = if self.has_ipv6() {
+            Ipv6Addr::UNSPECIFIED.into()
+        } else {
+            Ipv4Addr::UNSPECIFIED.into()
+        };
+        self.listen.unwrap_or(SocketAddr::new(all, 8080))
+    }
 }
 
 /// Settings of the nodes of all pools.
@@ -91,9 +112,9 @@ pub struct NodeDefaults {
 /// Where auto-scaling gets its metrics, and how long it looks back.
 #[derive(Clone, Debug, Args)]
 pub struct Scaling {
-    /// The Prometheus that scrapes the nodes, such as http://prometheus.monitoring:9090 [default: the nodes are scraped directly]
-    #[arg(long = "prometheus-url", env = "STATOR_PROMETHEUS_URL", value_name = "URL", value_parser = prometheus)]
-    pub prometheus: Option<Prometheus>,
+    /// The Prometheus that scrapes the nodes
+    #[command(flatten)]
+    pub prometheus: Prometheus,
 
     /// How often metrics are read
     #[arg(long = "scaling-interval", env = "STATOR_SCALING_INTERVAL", value_name = "TIME", default_value = "1m", value_parser = time)]
@@ -116,13 +137,50 @@ pub struct Scaling {
     pub split_ahead: Duration,
 }
 
-/// The URL of a Prometheus.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A Prometheus, and how it is asked.
+#[derive(Clone, Debug, Default, Args)]
 pub struct Prometheus {
-    /// `host:port`.
-    pub server: String,
-    /// The path before `/api`.
-    pub prefix: String,
+    /// The Prometheus that scrapes the nodes, such as http://prometheus.monitoring:9090 [default: the nodes are scraped directly]
+    #[arg(long = "prometheus-url", env = "STATOR_PROMETHEUS_URL", value_name = "URL", value_parser = url)]
+    pub url: Option<String>,
+
+    /// The certificates of its authority, in PEM [default: the public ones]
+    #[arg(
+        long = "prometheus-ca-file",
+        env = "STATOR_PROMETHEUS_CA_FILE",
+        value_name = "FILE",
+        requires = "url"
+    )]
+    pub ca_file: Option<PathBuf>,
+
+    /// A file with the bearer token for it. It may be replaced at any time
+    #[arg(
+        long = "prometheus-token-file",
+        env = "STATOR_PROMETHEUS_TOKEN_FILE",
+        value_name = "FILE",
+        requires = "url"
+    )]
+    pub token_file: Option<PathBuf>,
+
+    /// The tenant of Mimir or Cortex, which is sent as X-Scope-OrgID
+    #[arg(
+        long = "prometheus-tenant",
+        env = "STATOR_PROMETHEUS_TENANT",
+        value_name = "NAME",
+        requires = "url"
+    )]
+    pub tenant: Option<HeaderValue>,
+
+    /// Labels that the series of this Kubernetes cluster have there, separated by commas
+    #[arg(
+        long = "prometheus-labels",
+        env = "STATOR_PROMETHEUS_LABELS",
+        value_name = "NAME=VALUE,...",
+        value_delimiter = ',',
+        value_parser = label,
+        requires = "url"
+    )]
+    pub labels: Vec<(String, String)>,
 }
 
 impl Scaling {
@@ -137,16 +195,26 @@ fn time(text: &str) -> Result<Duration, &'static str> {
     seconds.map(|it| Duration::from_secs(it.into())).ok_or("from 1s to 24h, such as 90s, 15m or 1h")
 }
 
-fn prometheus(text: &str) -> Result<Prometheus, &'static str> {
-    let is_plain = |url: &Uri| {
-        url.scheme_str() == Some("http") && url.query().is_none() && !text.contains('@')
+fn url(text: &str) -> Result<String, &'static str> {
+    let is_plain = |url: Uri| {
+        matches!(url.scheme_str(), Some("http" | "https")) && !text.contains(['@', '?', '#'])
     };
-    let url = text.parse::<Uri>().ok().filter(is_plain);
-    let url = url.ok_or("http://HOST:PORT with an optional path; for a Prometheus with TLS or a password leave it out, and the nodes are scraped directly")?;
-    Ok(Prometheus {
-        server: format!("{}:{}", url.host().unwrap_or_default(), url.port_u16().unwrap_or(80)),
-        prefix: url.path().trim_end_matches('/').to_owned(),
-    })
+    if !text.parse().is_ok_and(is_plain) {
+        return Err(
+            "http://HOST:PORT or https://HOST:PORT with an optional path, and without a password",
+        );
+    }
+    Ok(text.trim_end_matches('/').to_owned())
+}
+
+fn label(text: &str) -> Result<(String, String), &'static str> {
+    let is_name = |name: &str| {
+        name.starts_with(|it: char| !it.is_ascii_digit())
+            && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
+    };
+    let pair = text.split_once('=').filter(|(name, _)| is_name(name));
+    let (name, value) = pair.ok_or("NAME=VALUE, such as cluster=eu-1")?;
+    Ok((name.to_owned(), value.to_owned()))
 }
 
 /// How log lines look.
@@ -156,10 +224,6 @@ pub enum LogFormat {
     Text,
     /// One JSON object a line.
     Json,
-}
-
-const fn everywhere(port: u16) -> SocketAddr {
-    SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::UNSPECIFIED), port)
 }
 
 /// The configuration of nodes contains the region, and nodes accept no others.
@@ -191,12 +255,28 @@ mod tests {
 
     #[test]
     fn prometheus_is_named_by_a_plain_url() {
-        let parts = |url| prometheus(url).map(|it| it.server + " " + &it.prefix).ok();
-        assert_eq!(parts("http://p.monitoring:9090/").as_deref(), Some("p.monitoring:9090 "));
-        assert_eq!(parts("http://mimir/prometheus/").as_deref(), Some("mimir:80 /prometheus"));
-        for wrong in ["p:9090", "https://p", "http://user:word@p", "http://p/?a=b", ""] {
-            assert_eq!(parts(wrong), None, "{wrong}");
+        assert_eq!(url("http://p.monitoring:9090/").as_deref(), Ok("http://p.monitoring:9090"));
+        assert_eq!(url("https://mimir/prometheus/").as_deref(), Ok("https://mimir/prometheus"));
+        for wrong in ["p:9090", "http://user:word@p", "http://p/?a=b", ""] {
+            assert!(url(wrong).is_err(), "{wrong}");
         }
+    }
+
+    #[test]
+    fn settings_of_prometheus_are_refused_without_it_and_if_they_would_change_a_query() {
+        let parse = |line: &str| Cli::try_parse_from(format!("it {line}").split(' ')).is_ok();
+        assert!(parse("--prometheus-url=http://p --prometheus-labels=cluster=a,zone=b"));
+        assert!(!parse("--prometheus-tenant=shop"));
+        for wrong in ["cluster", "=a", "1a=b", "a}or{b=c"] {
+            assert!(!parse(&format!("--prometheus-url=http://p --prometheus-labels={wrong}")));
+        }
+    }
+
+    #[test]
+    fn it_listens_on_the_families_of_its_pod() {
+        let address = |ips| Cli::parse_from(["it", "--pod-ips", ips]).address().to_string();
+        assert_eq!(address("10.0.0.1"), "0.0.0.0:8080");
+        assert_eq!(address("10.0.0.1,fd00::1"), "[::]:8080");
     }
 
     #[test]

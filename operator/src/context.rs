@@ -20,11 +20,12 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 use tokio::time::Instant;
 
-use crate::cli::NodeDefaults;
+use crate::cli::Cli;
 use crate::clusters::Clusters;
 use crate::error::{Chain, Error};
 use crate::kinds::{NodePoolSpec, ObjectStoreSpec, Phase, Reason, Verdict};
 use crate::metrics::Metrics;
+use crate::node_pool::Rollout;
 use crate::objects::{Object, Platform, Sent};
 use crate::scaling::Scalers;
 
@@ -50,7 +51,10 @@ pub(crate) struct Context {
     /// The image of nodes whose pool names none.
     pub(crate) image: String,
     pub(crate) region: String,
+    pub(crate) rollout: Rollout,
     pub(crate) platform: Platform,
+    /// The namespace of the operator's pod, if it runs in one.
+    pub(crate) namespace: Option<String>,
     /// The `spec` of pools that the operator creates for tables, if it does.
     pub(crate) pool_defaults: Option<NodePoolSpec>,
     /// The `spec` of the stores that it creates, if it does.
@@ -68,9 +72,10 @@ impl Context {
     pub(crate) fn new(
         client: Client,
         metrics: Metrics,
-        nodes: &NodeDefaults,
+        cli: &Cli,
         (pool_defaults, store_defaults): (NodePoolSpec, Option<ObjectStoreSpec>),
     ) -> Self {
+        let nodes = &cli.nodes;
         Self {
             recorder: Recorder::new(client.clone(), MANAGER.into()),
             client,
@@ -80,6 +85,8 @@ impl Context {
             image: nodes.image.clone(),
             region: nodes.region.clone(),
             platform: if nodes.openshift { Platform::OpenShift } else { Platform::Kubernetes },
+            rollout: Rollout::new(cli),
+            namespace: cli.pod_namespace.clone(),
             pool_defaults: nodes.create_default_pool.then_some(pool_defaults),
             store_defaults,
             has_backup_kinds: AtomicBool::new(false),
@@ -347,6 +354,7 @@ pub(crate) fn requeue_for(verdict: &Verdict) -> Action {
         Reason::WaitingForSecret,
         Reason::WaitingForTable,
         Reason::WaitingForUpgrade,
+        Reason::UpgradeQueued,
         Reason::WaitingForAddress,
         Reason::WaitingForRemoteCluster,
         Reason::RemoteUnreachable,

@@ -14,6 +14,7 @@ mod crd;
 mod global_table;
 mod node_pool;
 mod object_store;
+mod pod_template;
 mod reason;
 mod recovery;
 mod reference;
@@ -42,22 +43,22 @@ pub use global_table::{
     ConsistencyMode, GlobalTable, GlobalTableSpec, GlobalTableStatus, ReplicaDeletionPolicy,
     ReplicaSpec, ReplicaState,
 };
-pub use node_pool::{
-    NodePool, NodePoolSpec, NodePoolStatus, PodFields, PodMetadata, PodTemplate, Storage,
-    WhenScaled,
-};
+pub use node_pool::{NodePool, NodePoolSpec, NodePoolStatus, Storage, WhenScaled};
 pub use object_store::{ObjectStore, ObjectStoreSpec, ObjectStoreStatus};
+pub use pod_template::{ContainerFields, PodFields, PodMetadata, PodTemplate};
 pub use reason::Reason;
 pub use recovery::{
     BACKUPS_HEALTHY, GapStatus, PointInTime, RecoveryStatus, Reference, RestoreFrom, RestoreStatus,
     StoredTable,
 };
 pub use remote_cluster::{
-    Contact, RegionService, RemoteCluster, RemoteClusterSpec, RemoteClusterStatus, ServiceType,
+    Contact, IpFamilyPolicy, RegionService, RemoteCluster, RemoteClusterSpec, RemoteClusterStatus,
+    ServiceType,
 };
 pub use scaling::{AutoGrow, NodeScaling, SCALING_ACTIVE, ScaledPool, ScaledTable, Throughput};
 pub use security::{
-    Audit, ClientService, ClientTls, Encryption, EncryptionKey, KeyPlugin, VaultKey,
+    Audit, ClientService, ClientTls, Encryption, EncryptionKey, Ingress, KeyPlugin, VaultKey,
+    VaultLogin,
 };
 pub use table::{
     DeletionPolicy, IndexStatus, Partitions, Table, TableObjectSpec, TableObjectStatus,

@@ -79,6 +79,7 @@ pub(crate) mod tests {
             region_service: None,
             client_tls: None,
             client_service: None,
+            network_policy: None,
             encryption: None,
             audit: None,
             default_access_key: None,

@@ -40,12 +40,14 @@ mod other_zones;
 mod plan;
 mod recovery;
 mod region_port;
+mod rollout;
 mod secrets;
 mod status;
 mod triggers;
 
 pub(crate) use access::{Key, REVOKE};
 pub(crate) use claims::is_namespace_deleted;
+pub(crate) use rollout::Rollout;
 
 pub(crate) use self::observed::Disk;
 
@@ -180,8 +182,17 @@ async fn advance(
     let level = observed.cluster.as_ref().map(|it| it.status.feature_level);
     let has_region_port = region_port::is_open(&pool.spec, status, identity.is_formed, level);
     let (pool, missing) = &client_tls::possible(pool, level, status, context).await?;
-    let frame =
-        Frame { namespace, pool, identity: &identity, platform: context.platform, has_region_port };
+    let turn = rollout::turn(pool, &identity, &observed, &mut notes, context).await?;
+    let pool = &turn.defaults.fill(pool);
+    let frame = Frame {
+        namespace,
+        pool,
+        identity: &identity,
+        platform: context.platform,
+        has_region_port,
+        has_ipv6: turn.defaults.has_ipv6,
+        operator_namespace: context.namespace.as_deref(),
+    };
     if let Some(secret) = secrets::disk_keys(pool, namespace, context).await? {
         plan.lack_key(secret);
     } else {
@@ -193,7 +204,9 @@ async fn advance(
         missing.clone().or(client_tls::publish(frame, status, context).await?).or(awaited);
     let is_changed =
         apply::apply(frame, &sets, &sizes, &observed, &authorities, &notes, context).await?;
-    if is_changed && verdict.phase == Phase::Ready {
+    if !is_changed {
+        rollout::end(&verdict, namespace, &mut notes, context).await?;
+    } else if verdict.phase == Phase::Ready {
         // It was about the nodes as they were to be until now.
         verdict =
             Verdict::reconciling(Reason::NodesRestarting, "the settings of nodes have changed");
@@ -235,5 +248,5 @@ async fn advance(
         &observed,
         objects::endpoint(namespace, pool.allows_plain()),
     );
-    Ok(verdict)
+    Ok(turn.explain(verdict))
 }

@@ -20,7 +20,9 @@ use crate::quantity::compare;
 
 mod clients;
 mod cluster;
+mod egress_rules;
 mod encryption;
+mod ingress;
 mod nodes;
 mod recovery;
 mod regions;
@@ -62,6 +64,10 @@ pub(crate) struct Frame<'a> {
     pub(crate) platform: Platform,
     /// Whether nodes have a port for other regions.
     pub(crate) has_region_port: bool,
+    /// Whether they listen on IPv6, too.
+    pub(crate) has_ipv6: bool,
+    /// The namespace of the operator's pods, if it runs in any.
+    pub(crate) operator_namespace: Option<&'a str>,
 }
 
 /// The platform decides which fields pods may have.
@@ -151,6 +157,18 @@ fn merge(object: &mut Value, fields: Value) {
         }
         (place, value) => *place = value,
     }
+}
+
+/// Puts fields into an object. Lists that these name are made longer; for the rest see [`merge`].
+fn extend(object: &mut Value, lists: &[&str], mut fields: Value) {
+    for name in lists {
+        if let (Some(Value::Array(first)), Some(Value::Array(more))) =
+            (object.get(name), fields.get_mut(name))
+        {
+            more.splice(0..0, first.iter().cloned());
+        }
+    }
+    merge(object, fields);
 }
 
 /// A value without the fields that are absent.

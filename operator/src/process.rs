@@ -115,10 +115,10 @@ async fn serve(cli: &Cli) -> Result<(), StartError> {
     let leadership = cli.pod_name.as_ref().zip(cli.pod_namespace.as_deref());
     let leadership = leadership
         .map(|(name, namespace)| Leadership::new(client.clone(), namespace, name.to_owned()));
-    let context = Arc::new(Context::new(client, Metrics::new()?, &cli.nodes, defaults));
+    let context = Arc::new(Context::new(client, Metrics::new()?, cli, defaults));
 
     let is_ready = Arc::new(AtomicBool::new(false));
-    let address = cli.listen;
+    let address = cli.address();
     let bound = TcpListener::bind(address).await;
     let listener = bound.map_err(|source| StartError::Bind { address, source })?;
     // For port 0 it is a free one.
@@ -297,6 +297,7 @@ fn pool_defaults(path: Option<&Path>) -> Result<NodePoolSpec, StartError> {
             region_service: None,
             client_tls: None,
             client_service: None,
+            network_policy: None,
             encryption: None,
             audit: None,
             default_access_key: None,

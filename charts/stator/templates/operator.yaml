@@ -1,3 +1,10 @@
+{{- $prometheus := .Values.prometheus | default dict }}
+{{- if and $prometheus.tokenSecret $prometheus.serviceAccountToken }}
+{{- fail "prometheus has one token: set tokenSecret or serviceAccountToken" }}
+{{- end }}
+{{- range $name, $value := $prometheus }}
+{{- if and $value (not $prometheus.url) }}{{ fail (printf "prometheus.%s needs prometheus.url" $name) }}{{ end }}
+{{- end }}
 {{- $pool := deepCopy .Values.defaultPool }}
 {{- with .Values.imagePullSecrets }}
 {{- $secrets := list }}
@@ -23,6 +30,9 @@ data:
   {{- with .Values.defaultObjectStore }}
   default-store.yaml: |
     {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- with $prometheus.caCertificate }}
+  prometheus-ca.crt: {{ toJson . }}
   {{- end }}
 ---
 apiVersion: apps/v1
@@ -77,6 +87,8 @@ spec:
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
         - name: POD_NAMESPACE
           valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+        - name: POD_IPS
+          valueFrom: {fieldRef: {fieldPath: status.podIPs}}
         - name: STATOR_NODE_IMAGE
           value: {{ include "stator.image" (list . .Values.node.image) }}
         {{- with .Values.region }}
@@ -103,9 +115,30 @@ spec:
         {{- end }}
         - name: STATOR_MIRROR_TABLES
           value: {{ .Values.mirrorApiTables | quote }}
-        {{- with (.Values.prometheus).url }}
+        {{- with $prometheus.url }}
         - name: STATOR_PROMETHEUS_URL
           value: {{ . | quote }}
+        {{- end }}
+        {{- if $prometheus.caCertificate }}
+        - name: STATOR_PROMETHEUS_CA_FILE
+          value: /etc/stator-operator/prometheus-ca.crt
+        {{- end }}
+        {{- if $prometheus.tokenSecret }}
+        - name: STATOR_PROMETHEUS_TOKEN_FILE
+          value: /etc/prometheus-token/token
+        {{- else if $prometheus.serviceAccountToken }}
+        - name: STATOR_PROMETHEUS_TOKEN_FILE
+          value: /var/run/secrets/kubernetes.io/serviceaccount/token
+        {{- end }}
+        {{- with $prometheus.tenant }}
+        - name: STATOR_PROMETHEUS_TENANT
+          value: {{ . | quote }}
+        {{- end }}
+        {{- with $prometheus.labels }}
+        {{- $pairs := list }}
+        {{- range $name, $value := . }}{{ $pairs = append $pairs (printf "%s=%s" $name $value) }}{{ end }}
+        - name: STATOR_PROMETHEUS_LABELS
+          value: {{ join "," $pairs | quote }}
         {{- end }}
         {{- range $window, $time := .Values.autoScaling }}
         - name: STATOR_{{ $window | replace "interval" "scalingInterval" | snakecase | upper }}
@@ -127,6 +160,14 @@ spec:
           capabilities: {drop: [ALL]}
         volumeMounts:
         - {name: configuration, mountPath: /etc/stator-operator, readOnly: true}
+        {{- if $prometheus.tokenSecret }}
+        - {name: prometheus-token, mountPath: /etc/prometheus-token, readOnly: true}
+        {{- end }}
       volumes:
       - name: configuration
         configMap: {name: {{ include "stator.name" . }}}
+      {{- with $prometheus.tokenSecret }}
+      # Without the Secret only auto-scaling waits.
+      - name: prometheus-token
+        secret: {secretName: {{ quote . }}, optional: true}
+      {{- end }}

@@ -41,7 +41,7 @@ pub struct Client {
     pub connect_time: Duration,
 }
 
-/// Gets any path from a server, such as the metrics of a node or the answer of Prometheus to a query. It is bounded like all requests.
+/// Gets any path from a server, such as the metrics of a node. It is bounded like all requests.
 ///
 /// # Errors
 /// If the server is not reached, or its status is not 200.

@@ -109,7 +109,8 @@ impl Reconciler {
             Ok(cluster) => cluster,
             Err(verdict) => return Ok(verdict),
         };
-        obstacles::let_out_by(&objects::store_egress(store), namespace, &self.context).await?;
+        let policy = objects::store_egress(store, declared.credentials.keys().map(String::as_str));
+        obstacles::let_out_by(&policy, namespace, &self.context).await?;
         let probed = async {
             cluster.client.declare_store(&name, &declared).await?;
             cluster.client.store(&name).await

@@ -98,12 +98,7 @@ fn definition(
     let schemas = made.spec.versions.iter_mut().filter_map(|version| version.schema.as_mut());
     for schema in schemas.filter_map(|schema| schema.open_api_v3_schema.as_mut()) {
         tidy(schema);
-        let fields = ["spec", "template", "spec"]
-            .iter()
-            .try_fold(&mut *schema, |schema, name| schema.properties.as_mut()?.get_mut(*name));
-        for field in fields.into_iter().flat_map(|it| it.properties.iter_mut().flatten()) {
-            remove_descriptions(field.1);
-        }
+        shorten_foreign("", schema);
         let replicas = ["spec", "replicas"]
             .iter()
             .try_fold(&mut *schema, |schema, name| schema.properties.as_mut()?.get_mut(*name));
@@ -126,7 +121,26 @@ fn definition(
     made
 }
 
-/// Removes the descriptions of all fields below this one. Every pod has these fields, and `kubectl explain pod.spec` describes them.
+/// Whether the fields below this one are those of a kind of Kubernetes, for which `kubectl explain` describes them.
+pub(super) fn is_foreign(path: &str) -> bool {
+    let parents = ["spec.template.spec.", "spec.template.node.", "spec.networkPolicy."];
+    parents.iter().any(|it| path.starts_with(it))
+        || ["plugin.resources", "plugin.volumeMounts"].iter().any(|it| path.ends_with(it))
+}
+
+fn shorten_foreign(path: &str, schema: &mut JSONSchemaProps) {
+    if is_foreign(path) {
+        return remove_descriptions(schema);
+    }
+    if let Some(JSONSchemaPropsOrArray::Schema(items)) = &mut schema.items {
+        shorten_foreign(path, items);
+    }
+    for (name, field) in schema.properties.iter_mut().flatten() {
+        shorten_foreign(format!("{path}.{name}").trim_start_matches('.'), field);
+    }
+}
+
+/// Removes the descriptions of all fields below this one.
 fn remove_descriptions(schema: &mut JSONSchemaProps) {
     let items = match &mut schema.items {
         Some(JSONSchemaPropsOrArray::Schema(items)) => Some(&mut **items),

@@ -2,10 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use k8s_openapi::api::core::v1::{
-    Affinity, LocalObjectReference, PodSecurityContext, ResourceRequirements, Toleration,
-    TopologySpreadConstraint,
-};
+use k8s_openapi::api::core::v1::{ResourceRequirements, Toleration};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::CustomResource;
@@ -16,8 +13,8 @@ use stator_admin::api::Throughput;
 use super::crd::{Column, Rule};
 use super::remote_cluster::REGION;
 use super::{
-    Audit, AutoGrow, ClientService, ClientTls, Contact, Encryption, FEWEST_NODES, NodeScaling,
-    RegionService, SCALING_ACTIVE, ScaledPool,
+    Audit, AutoGrow, ClientService, ClientTls, Contact, Encryption, FEWEST_NODES, Ingress,
+    NodeScaling, PodTemplate, RegionService, SCALING_ACTIVE, ScaledPool,
 };
 use crate::quantity::compare;
 
@@ -88,6 +85,9 @@ pub struct NodePoolSpec {
     /// A way in from outside of Kubernetes, by the Service dynamodb-external. It needs clientTls.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_service: Option<ClientService>,
+    /// The peers that the NetworkPolicy stator-nodes lets in. All, if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub network_policy: Option<Ingress>,
     /// Encrypts the disks of the nodes. It cannot be added or removed; other keys restart the nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub encryption: Option<Encryption>,
@@ -173,64 +173,6 @@ impl NodePoolStatus {
         self.conditions.retain(|condition| condition.type_ != SCALING_ACTIVE);
         Self { scaled: ScaledPool::default(), ..self }
     }
-}
-
-/// Fields of the nodes' pods besides those that every node needs.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct PodTemplate {
-    /// Labels and annotations.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub metadata: Option<PodMetadata>,
-    /// Fields of a pod's `spec`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub spec: Option<PodFields>,
-}
-
-/// Labels and annotations of pods.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct PodMetadata {
-    /// Labels, except those that select nodes.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("maxProperties" = 64))]
-    pub labels: Option<BTreeMap<String, String>>,
-    /// Annotations, except those of stator.dev.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("maxProperties" = 64))]
-    pub annotations: Option<BTreeMap<String, String>>,
-}
-
-/// Fields of a pod's `spec` that do the database no harm, whatever their value.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct PodFields {
-    /// The hosts and the other pods that nodes prefer, require or avoid.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub affinity: Option<Affinity>,
-    /// How nodes are spread over hosts. If absent, they run on different hosts if there are enough.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(length(max = 16))]
-    pub topology_spread_constraints: Option<Vec<TopologySpreadConstraint>>,
-    /// The Secrets for pulling the image.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(length(max = 16))]
-    pub image_pull_secrets: Option<Vec<LocalObjectReference>>,
-    /// The ServiceAccount of pods; `stator-nodes` if absent. Nodes do not use its token.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(length(min = 1, max = 253))]
-    pub service_account_name: Option<String>,
-    /// The user and group that nodes run as, and other settings of the kernel. Absent fields keep the operator's values.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub security_context: Option<PodSecurityContext>,
-    /// The RuntimeClass of pods.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(length(min = 1, max = 253))]
-    pub runtime_class_name: Option<String>,
-    /// The scheduler that chooses their hosts.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(length(min = 1, max = 253))]
-    pub scheduler_name: Option<String>,
 }
 
 /// The disk of a node.
@@ -385,6 +327,38 @@ pub(super) const RULES: &[Rule] = &[
         message: "annotations stator.dev/... are the operator's: leave them out",
     },
     Rule {
+        field: ".spec.template.spec.volumes",
+        rule: "!has(self.spec.template) || !has(self.spec.template.spec) || !has(self.spec.template.spec.volumes) || \
+               self.spec.template.spec.volumes.all(v, \
+               !(v.name in ['data', 'config', 'certificates', 'client-tls']) && !v.name.startsWith('key-'))",
+        message: "the volumes data, config, certificates, client-tls and key-... are the operator's: choose another name",
+    },
+    Rule {
+        field: ".spec.template.spec.containers",
+        rule: "!has(self.spec.template) || !has(self.spec.template.spec) || !has(self.spec.template.spec.containers) || \
+               self.spec.template.spec.containers.all(c, c.name != 'node' && !c.name.startsWith('key-'))",
+        message: "the containers node and key-... are the operator's: choose another name, or add to the node in template.node",
+    },
+    Rule {
+        field: ".spec.template.spec.initContainers",
+        rule: "!has(self.spec.template) || !has(self.spec.template.spec) || !has(self.spec.template.spec.initContainers) || \
+               self.spec.template.spec.initContainers.all(c, c.name != 'node' && !c.name.startsWith('key-'))",
+        message: "the containers node and key-... are the operator's: choose another name, or add to the node in template.node",
+    },
+    Rule {
+        field: ".spec.template.node.env",
+        rule: "!has(self.spec.template) || !has(self.spec.template.node) || !has(self.spec.template.node.env) || \
+               self.spec.template.node.env.all(e, !(e.name in ['POD_NAME', 'STATOR_MEMORY_REQUEST']))",
+        message: "the variables POD_NAME and STATOR_MEMORY_REQUEST are the operator's: leave them out",
+    },
+    Rule {
+        field: ".spec.template.node.volumeMounts",
+        rule: "!has(self.spec.template) || !has(self.spec.template.node) || !has(self.spec.template.node.volumeMounts) || \
+               self.spec.template.node.volumeMounts.all(m, \
+               !m.mountPath.startsWith('/var/lib/stator') && !m.mountPath.startsWith('/etc/stator'))",
+        message: "paths that begin with /var/lib/stator or /etc/stator are the node's: mount it elsewhere",
+    },
+    Rule {
         field: ".spec.clientService",
         rule: "!has(self.spec.clientService) || has(self.spec.clientTls) && \
                (self.spec.clientService.type == 'LoadBalancer' || has(self.spec.clientService.address))",
@@ -406,6 +380,12 @@ pub(super) const RULES: &[Rule] = &[
                [has(k.secretName), has(k.vault), has(k.plugin)].exists_one(it, it) && \
                self.spec.encryption.keys.exists_one(o, o.name == k.name))",
         message: "each key has a name of its own, and exactly one of secretName, vault and plugin",
+    },
+    Rule {
+        field: ".spec.encryption.keys",
+        rule: "!has(self.spec.encryption) || self.spec.encryption.keys.all(k, !has(k.vault) || \
+               has(k.vault.secretName) == (!has(k.vault.login) || has(k.vault.privateAuthority) && k.vault.privateAuthority))",
+        message: "vault needs login or secretName; with login, secretName is only for privateAuthority",
     },
     // Other regions know the replicas here by that name, so it must not follow a value of the chart.
     Rule {

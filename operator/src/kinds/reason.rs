@@ -115,6 +115,8 @@ pub enum Reason {
     KeyExpired,
     /// All nodes of the pool serve.
     NodesReady,
+    /// All nodes serve, and get the new image or region of the operator after another database.
+    UpgradeQueued,
     /// Nodes start or join.
     NodesStarting,
     /// A node does not run: its host, its image or its disk is missing.

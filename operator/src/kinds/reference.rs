@@ -6,11 +6,10 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
     CustomResourceDefinition, JSONSchemaProps, JSONSchemaPropsOrArray, JSONSchemaPropsOrBool,
 };
 
+use super::crd::is_foreign;
+
 /// Its path in the repository.
 pub(super) const PATH: &str = "docs/reference/kinds.md";
-
-/// The fields below it are those of every pod.
-const OF_PODS: &str = "spec.template.spec.";
 
 const HEAD: &str = "\
 # Reference
@@ -56,7 +55,7 @@ fn rows(path: &str, object: &JSONSchemaProps) -> String {
         let path = format!("{path}.{name}");
         let need = if required.contains(name) { ", required" } else { "" };
         let row = format!("| `{path}` | {}{need} | {} |\n", cell(&kind(field)), meaning(field));
-        if path.starts_with(OF_PODS) {
+        if is_foreign(&path) {
             return row;
         }
         row + &match &field.items {

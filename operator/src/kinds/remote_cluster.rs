@@ -92,6 +92,9 @@ pub struct RegionService {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 100))]
     pub load_balancer_source_ranges: Option<Vec<String>>,
+    /// Its families of addresses; the first family of the Kubernetes cluster if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ip_family_policy: Option<IpFamilyPolicy>,
     /// Its annotations, such as those for an internal load balancer.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("maxProperties" = 64))]
@@ -108,6 +111,17 @@ pub enum ServiceType {
     NodePort,
     /// It has a load balancer.
     LoadBalancer,
+}
+
+/// Whether a Service has addresses of IPv4 and of IPv6.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum IpFamilyPolicy {
+    /// It has one.
+    SingleStack,
+    /// It has both if the Kubernetes cluster has.
+    PreferDualStack,
+    /// It has both, or is refused.
+    RequireDualStack,
 }
 
 /// What `kubectl get` shows.

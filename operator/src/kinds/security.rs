@@ -1,13 +1,15 @@
-//! What a `NodePool` says about TLS for clients, the way in from outside, encryption at rest and the audit log.
+//! What a `NodePool` says about TLS for clients, the way in from outside, its NetworkPolicy, encryption at rest and the audit log.
 
 use std::collections::BTreeMap;
 
+use k8s_openapi::api::core::v1::{ResourceRequirements, VolumeMount};
+use k8s_openapi::api::networking::v1::NetworkPolicyPeer;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::ServiceType;
 use super::access_key::NAME;
 use super::remote_cluster::ADDRESS;
+use super::{IpFamilyPolicy, ServiceType};
 
 /// TLS for clients, at port 8443.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -46,14 +48,35 @@ pub struct ClientService {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 100))]
     pub load_balancer_source_ranges: Option<Vec<String>>,
+    /// Its families of addresses; the first family of the Kubernetes cluster if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ip_family_policy: Option<IpFamilyPolicy>,
     /// Its annotations, such as those for an internal load balancer.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("maxProperties" = 64))]
     pub annotations: Option<BTreeMap<String, String>>,
 }
 
+/// The peers that may reach the ports of nodes, each as in `from` of a NetworkPolicy. An absent list lets in all, an empty one none.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Ingress {
+    /// Those that may reach the ports for clients: all if absent, none if empty.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 32))]
+    pub clients_from: Option<Vec<NetworkPolicyPeer>>,
+    /// Those that may reach port 9000, besides the operator and the nodes: all if absent, none if empty.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 32))]
+    pub metrics_from: Option<Vec<NetworkPolicyPeer>>,
+    /// Those that may reach the port for other regions: all if absent, none if empty.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 32))]
+    pub regions_from: Option<Vec<NetworkPolicyPeer>>,
+}
+
 /// Encryption of the disks of nodes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Encryption {
     /// The first is the cluster's key. A Table may name another in sseSpecification, as alias/NAME. Nodes do not start without the keys
@@ -63,7 +86,7 @@ pub struct Encryption {
 }
 
 /// One key, in exactly one of three places.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EncryptionKey {
     /// Its name. It cannot be changed while it wraps anything.
@@ -95,16 +118,37 @@ pub struct VaultKey {
     /// The name of the key there.
     #[schemars(length(max = 128), regex(pattern = r"^[-_.A-Za-z0-9]+$"))]
     pub key: String,
-    /// A Secret whose entry `token` may encrypt and decrypt with it. The token may be replaced at any time.
+    /// Nodes log in with the ServiceAccount of their pods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub login: Option<VaultLogin>,
+    /// A Secret. Without login, its entry `token` may encrypt and decrypt with the key, and may be replaced at any time.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253), regex(pattern = NAME))]
-    pub secret_name: String,
+    pub secret_name: Option<String>,
     /// If true, the entry ca.crt of that Secret is the authority of the server.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub private_authority: Option<bool>,
 }
 
-/// The container of a KMS plugin.
+/// A role of Vault's auth method `kubernetes` or `jwt`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct VaultLogin {
+    /// The name of the role.
+    #[schemars(length(max = 128), regex(pattern = r"^[-_.A-Za-z0-9]+$"))]
+    pub role: String,
+    /// Where the method is mounted; kubernetes if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 128), regex(pattern = r"^[-_./A-Za-z0-9]+$"))]
+    pub mount: Option<String>,
+    /// The audience that the role expects; that of the API server if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 512))]
+    pub audience: Option<String>,
+}
+
+/// The container of a KMS plugin.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct KeyPlugin {
     /// Its image.
@@ -121,6 +165,13 @@ pub struct KeyPlugin {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253), regex(pattern = NAME))]
     pub secret_name: Option<String>,
+    /// The resources that it requests, and their limits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resources: Option<ResourceRequirements>,
+    /// Where it has volumes of the template, such as one with its configuration.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 16))]
+    pub volume_mounts: Option<Vec<VolumeMount>>,
 }
 
 /// Which requests about items the audit log has. A name may end in `*`.

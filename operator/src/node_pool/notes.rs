@@ -25,8 +25,12 @@ pub(super) const OLD_KEYS: &str = "stator.dev/old-access-keys";
 pub(super) const REVOKED: &str = "stator.dev/revoked-access-key";
 /// The last recovery without a majority, as JSON: which nodes are gone, and how far it is.
 pub(super) const RECOVERY: &str = "stator.dev/recovery";
+/// The settings of the operator that the nodes have, as JSON.
+pub(super) const DEFAULTS: &str = "stator.dev/node-defaults";
+/// The nodes are getting new ones, and other clusters wait for that.
+pub(super) const UPGRADING: &str = "stator.dev/upgrading";
 
-/// See the module.
+/// The notes about one cluster.
 #[derive(Debug, Default)]
 pub(super) struct Notes(BTreeMap<String, String>);
 

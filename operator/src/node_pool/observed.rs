@@ -142,7 +142,8 @@ impl From<v1::Pod> for Pod {
         };
         let unscheduled = is("PodScheduled", "False").filter(|it| lasts(it));
         let unscheduled = unscheduled.and_then(|it| it.message.clone());
-        let waits = status.container_statuses.iter().flatten().find_map(waits);
+        let containers = [&status.init_container_statuses, &status.container_statuses];
+        let waits = containers.into_iter().flatten().flatten().find_map(waits);
         let unready = is("Ready", "False").and_then(|it| it.last_transition_time.as_ref());
         let unready = unready.map(|since| Timestamp::now().duration_since(since.0));
         Self {
@@ -186,7 +187,9 @@ fn waits(container: &ContainerStatus) -> Option<String> {
     let last = container.last_state.as_ref().and_then(|it| it.terminated.as_ref());
     let message = last.and_then(|it| it.message.as_ref()).or(waiting.message.as_ref());
     let message = message.map(|text| format!(": {}", text.trim())).unwrap_or_default();
-    is_trouble.then(|| format!("{reason}{message}"))
+    let name = &container.name;
+    let which = if name == "node" { String::new() } else { format!(" of the container {name}") };
+    is_trouble.then(|| format!("{reason}{which}{message}"))
 }
 
 impl Disk {

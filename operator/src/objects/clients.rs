@@ -144,7 +144,7 @@ pub(crate) fn client_certificate(
 pub(crate) fn external_service(frame: Frame<'_>, wanted: &ClientService) -> Object {
     let ClientService { type_, node_port, load_balancer_source_ranges, annotations, .. } = wanted;
     let port = json!({"name": TLS, "protocol": "TCP", "port": TLS_PORT, "targetPort": TLS, "nodePort": node_port});
-    let spec = json!({"type": type_, "selector": selector(None), "ports": [port], "loadBalancerSourceRanges": load_balancer_source_ranges});
+    let spec = json!({"type": type_, "selector": selector(None), "ports": [port], "loadBalancerSourceRanges": load_balancer_source_ranges, "ipFamilyPolicy": wanted.ip_family_policy});
     Object::owned::<Service>(
         frame,
         EXTERNAL,

@@ -6,7 +6,7 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use serde_json::{Value, json};
 
 use super::{Frame, Object, encoded, selector};
-use super::{clients, encryption};
+use super::{clients, encryption, ingress, without_nulls};
 use crate::authority::Authority;
 use crate::identity::{self, Identity};
 
@@ -57,22 +57,15 @@ pub(crate) fn budget(frame: Frame<'_>, nodes: i32) -> Object {
 pub(crate) fn network(frame: Frame<'_>) -> Vec<Object> {
     let nodes = selector(None);
     let port = |name: &str, port: u16| json!({"name": name, "protocol": "TCP", "port": port, "targetPort": name});
-    let peers = json!({"podSelector": {"matchLabels": nodes}});
     let of_clients = clients::ports(frame.pool);
     let ports: Vec<Value> = of_clients.iter().map(|(name, number)| port(name, *number)).collect();
     let of_nodes =
         [ports.clone(), vec![port("peer", PEER_PORT), port("admin", ADMIN_PORT)]].concat();
     let clients = |name: &str| {
-        let spec = json!({"type": "ClusterIP", "selector": nodes, "ports": ports});
-        Object::owned::<Service>(frame, name, json!({"spec": spec}))
+        let families = frame.has_ipv6.then_some("PreferDualStack");
+        let spec = json!({"type": "ClusterIP", "selector": nodes, "ports": ports, "ipFamilyPolicy": families});
+        Object::owned::<Service>(frame, name, without_nulls(json!({"spec": spec})))
     };
-    // Other regions are anywhere, and prove their clusters by certificates.
-    let open = of_clients
-        .iter()
-        .map(|(name, _)| *name)
-        .chain(["admin"])
-        .chain(frame.has_region_port.then_some("regions"));
-    let open: Vec<Value> = open.map(|port| json!({"protocol": "TCP", "port": port})).collect();
     vec![
         clients(CLIENTS),
         clients(STREAMS),
@@ -88,19 +81,7 @@ pub(crate) fn network(frame: Frame<'_>) -> Vec<Object> {
                 "ports": of_nodes,
             }}),
         ),
-        // Prometheus may run anywhere. Without a certificate the admin port answers only probes and requests for metrics.
-        Object::owned::<NetworkPolicy>(
-            frame,
-            NODES,
-            json!({"spec": {
-                "podSelector": {"matchLabels": nodes},
-                "policyTypes": ["Ingress"],
-                "ingress": [
-                    {"ports": open},
-                    {"from": [peers], "ports": [{"protocol": "TCP", "port": "peer"}]},
-                ],
-            }}),
-        ),
+        ingress::policy(frame),
         Object::owned::<ServiceAccount>(
             frame,
             NODES,

@@ -1,11 +1,9 @@
-//! How the keys of `encryption` get into the pods of nodes. Each has a volume: its Secret, or the folder with the socket of its plugin.
+//! How the keys of `encryption` get into the pods of nodes. Each has a volume: its Secret, the token for its login, or the folder with the socket of its plugin.
 
-use axum::http::Uri;
 use serde_json::{Value, json};
 
-use super::store::behind_service;
-use super::{Frame, without_nulls};
-use crate::kinds::EncryptionKey;
+use super::{Frame, egress_rules, extend, without_nulls};
+use crate::kinds::{EncryptionKey, VaultKey, VaultLogin};
 
 fn keys(frame: Frame<'_>) -> impl Iterator<Item = &EncryptionKey> {
     frame.pool.spec.encryption.iter().flat_map(|encryption| &encryption.keys)
@@ -25,7 +23,8 @@ pub(super) fn config(frame: Frame<'_>) -> Option<Value> {
         let folder = folder(key);
         let vault = key.vault.as_ref().map(|it| {
             let authority = (it.private_authority == Some(true)).then(|| format!("{folder}/ca.crt"));
-            json!({"address": it.address, "mount": it.mount, "key": it.key, "tokenFile": format!("{folder}/token"), "authority": authority})
+            let login = it.login.as_ref().map(|it| json!({"role": it.role, "mount": it.mount}));
+            json!({"address": it.address, "mount": it.mount, "key": it.key, "tokenFile": format!("{folder}/token"), "login": login, "authority": authority})
         });
         let plugin = key
             .plugin
@@ -43,13 +42,27 @@ pub(super) fn config(frame: Frame<'_>) -> Option<Value> {
 
 pub(super) fn volumes(frame: Frame<'_>) -> impl Iterator<Item = Value> {
     keys(frame).map(|key| {
-        match key.secret_name.as_ref().or(key.vault.as_ref().map(|it| &it.secret_name)) {
+        let vault = key.vault.as_ref();
+        if let Some(VaultKey { login: Some(login), secret_name, .. }) = vault {
+            return json!({"name": volume(key), "projected": projected(login, secret_name.as_deref())});
+        }
+        match key.secret_name.as_ref().or(vault.and_then(|it| it.secret_name.as_ref())) {
             Some(secret) => {
                 json!({"name": volume(key), "secret": {"secretName": secret, "defaultMode": 0o440}})
             }
             None => json!({"name": volume(key), "emptyDir": {}}),
         }
     })
+}
+
+/// The token of the pod's ServiceAccount, which the kubelet renews, and the authority in a Secret.
+fn projected(login: &VaultLogin, secret: Option<&str>) -> Value {
+    let token = json!({"serviceAccountToken": {"path": "token", "audience": login.audience}});
+    let authority = secret.map(
+        |name| json!({"secret": {"name": name, "items": [{"key": "ca.crt", "path": "ca.crt"}]}}),
+    );
+    let sources: Vec<Value> = [token].into_iter().chain(authority).collect();
+    without_nulls(json!({"sources": sources, "defaultMode": 0o440}))
 }
 
 /// Those of the node's container.
@@ -61,36 +74,31 @@ pub(super) fn mounts(frame: Frame<'_>) -> impl Iterator<Item = Value> {
 pub(super) fn plugins(frame: Frame<'_>, security: &Value) -> Vec<Value> {
     let container = |key: &EncryptionKey| {
         let plugin = key.plugin.as_ref()?;
-        Some(without_nulls(json!({
+        let mut container = json!({
             "name": volume(key),
             "image": plugin.image,
             "args": plugin.args,
             "envFrom": plugin.secret_name.as_ref().map(|name| json!([{"secretRef": {"name": name}}])),
+            "resources": plugin.resources,
             "restartPolicy": "Always",
             "securityContext": security,
             "volumeMounts": [{"name": volume(key), "mountPath": plugin.socket.rsplit_once('/')?.0}],
-        })))
+        });
+        let more = without_nulls(json!({"volumeMounts": plugin.volume_mounts}));
+        extend(&mut container, &["volumeMounts"], more);
+        Some(without_nulls(container))
     };
     keys(frame).filter_map(container).collect()
 }
 
 /// Rules of a NetworkPolicy that let nodes reach Vault, and plugins the service of their cloud.
 pub(super) fn egress(frame: Frame<'_>) -> Vec<Value> {
-    let port = |port: u16| json!({"ports": [{"protocol": "TCP", "port": port}]});
-    let mut rules = Vec::new();
-    for key in keys(frame) {
-        if let Some(url) = key.vault.as_ref().and_then(|it| it.address.parse::<Uri>().ok()) {
-            rules.push(port(url.port_u16().unwrap_or(if url.scheme_str() == Some("http") {
-                80
-            } else {
-                443
-            })));
-            rules.extend(behind_service(
-                url.host().unwrap_or_default(),
-                Some(frame.namespace.to_owned()),
-            ));
+    let rules = |key: &EncryptionKey| match (&key.vault, &key.plugin) {
+        (Some(vault), _) => {
+            egress_rules::to_url(Some(&vault.address), Some(frame.namespace.to_owned()))
         }
-        rules.extend(key.plugin.as_ref().map(|_| port(443)));
-    }
-    rules
+        (None, Some(_)) => egress_rules::to_identity(),
+        (None, None) => Vec::new(),
+    };
+    keys(frame).flat_map(rules).collect()
 }

@@ -11,7 +11,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::cluster::{ADMIN_PORT, CLIENT_PORT, NODES, PEER_PORT};
 use super::{CLIENT_CERTIFICATE, TLS_PORT, clients, encryption, without_nulls};
-use super::{Frame, Object, Platform, REGION_PORT, encoded, host, merge, selector};
+use super::{Frame, Object, Platform, REGION_PORT, encoded, extend, host, merge, selector};
 use crate::authority::Leaf;
 use crate::kinds::GROUP;
 use crate::layout::Set;
@@ -34,11 +34,12 @@ fn node_yaml(frame: Frame<'_>, set: &Set, region: &str, initial: &[String]) -> S
     let (id, initial, pool) = (&identity.id, initial.join(", "), pool.name_any());
     let zone = set.zone.as_deref().unwrap_or_default();
     let host = host("${POD_NAME}", namespace);
-    let regions = frame.has_region_port.then(|| format!(r#", regions: "0.0.0.0:{REGION_PORT}""#));
+    let any = if frame.has_ipv6 { "[::]" } else { "0.0.0.0" };
+    let regions = frame.has_region_port.then(|| format!(r#", regions: "{any}:{REGION_PORT}""#));
     let regions = regions.unwrap_or_default();
     let client = if frame.pool.allows_plain() { CLIENT_PORT } else { TLS_PORT };
     let tls = frame.pool.spec.client_tls.as_ref().map(|_| {
-        let listen = (client != TLS_PORT).then(|| format!("0.0.0.0:{TLS_PORT}"));
+        let listen = (client != TLS_PORT).then(|| format!("{any}:{TLS_PORT}"));
         json!({"certificate": format!("{CLIENT_TLS}/tls.crt"), "key": format!("{CLIENT_TLS}/tls.key"), "listen": listen})
     });
     let audit = frame.pool.spec.audit.as_ref().map(|audit| json!(audit));
@@ -62,7 +63,7 @@ fn node_yaml(frame: Frame<'_>, set: &Set, region: &str, initial: &[String]) -> S
   initialNodes: [{initial}]
 node: {{name: "${{POD_NAME}}", zone: "{zone}", pool: "{pool}"}}
 data: /var/lib/stator
-listen: {{client: "0.0.0.0:{client}", peer: "0.0.0.0:{PEER_PORT}", admin: "0.0.0.0:{ADMIN_PORT}"{regions}}}
+listen: {{client: "{any}:{client}", peer: "{any}:{PEER_PORT}", admin: "{any}:{ADMIN_PORT}"{regions}}}
 advertise: {{client: "{host}:{client}", peer: "{host}:{PEER_PORT}"}}
 seeds: ["{NODES}.{namespace}.svc:{PEER_PORT}"]
 tls:
@@ -178,7 +179,8 @@ pub(super) fn pod_template(frame: Frame<'_>, set: &Set, image: &str, region: &st
         }
     }
     let template = spec.template.clone().unwrap_or_default();
-    merge(&mut pod, template.spec.map_or_else(|| json!({}), |fields| json!(fields)));
+    let lists = ["volumes", "initContainers", "containers"];
+    extend(&mut pod, &lists, json!(template.spec.unwrap_or_default()));
     // The labels that select nodes come last. A rule of the CRD refuses other values.
     let mut metadata = template.metadata.map_or_else(|| json!({}), |metadata| json!(metadata));
     let ours = json!({"labels": pod_labels, "annotations": {"stator.dev/config": config}});
@@ -248,6 +250,9 @@ fn container(frame: Frame<'_>, image: &str) -> Value {
     });
     if let Some(resources) = &frame.pool.spec.resources {
         merge(&mut container, json!({"resources": resources}));
+    }
+    if let Some(fields) = frame.pool.spec.template.as_ref().and_then(|it| it.node.as_ref()) {
+        extend(&mut container, &["env", "volumeMounts"], json!(fields));
     }
     container
 }

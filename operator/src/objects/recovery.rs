@@ -20,6 +20,10 @@ pub(crate) fn recovery_pod(
     let mut pod = pod_template(frame, set, image, region);
     let command = ["recover", "--config", "/etc/stator/node.yaml"].map(str::to_owned);
     let arguments = [&command, options].concat();
+    if let Some(Value::Array(containers)) = pod.pointer_mut("/spec/containers") {
+        // With those of the user the pod would never end.
+        containers.truncate(1);
+    }
     if let Some(container) = pod.pointer_mut("/spec/containers/0") {
         let fields = json!({
             "args": arguments,

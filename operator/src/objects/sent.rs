@@ -95,9 +95,11 @@ fn compare(
             let keys: Vec<Option<Map<String, Value>>> =
                 wanted.iter().map(|element| key(element, ours?)).collect();
             if keys.iter().any(Option::is_none) {
-                let is_same = elements.len() == wanted.len()
-                    && elements.iter().zip(wanted).all(|(there, wanted)| has_all(there, wanted));
-                if !is_same {
+                let mut inner = Vec::new();
+                for (there, wanted) in elements.iter().zip(wanted) {
+                    compare(there, wanted, ours.filter(|it| is_leaf(it)), path, &mut inner);
+                }
+                if elements.len() != wanted.len() || !inner.is_empty() {
                     found.push(Difference { path: path.to_owned(), is_ours: ours.is_some() });
                 }
                 return;
@@ -109,11 +111,18 @@ fn compare(
             }
         }
         (there, wanted) if is_same(there, wanted) => {}
+        // The API server drops most such values, as in `readOnly: false`.
+        (Value::Null, wanted) if ours.is_some() && is_zero(wanted) => {}
         _ => found.push(Difference { path: path.to_owned(), is_ours: ours.is_some() }),
     }
 }
 
+fn is_zero(value: &Value) -> bool {
+    [json!(false), json!(0), json!(""), json!([]), json!({})].contains(value)
+}
+
 /// Whether all wanted fields are there.
+#[cfg(test)]
 pub(super) fn has_all(there: &Value, wanted: &Value) -> bool {
     let mut found = Vec::new();
     compare(there, wanted, None, "", &mut found);

@@ -2,6 +2,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service, ServiceAccount};
 use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyPeer};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use k8s_openapi::jiff::civil::date;
 use serde::Serialize;
@@ -18,20 +19,36 @@ fn typed<K: DeserializeOwned + Serialize>(value: &Value) -> Value {
     json!(object)
 }
 
+fn frame<'a>(pool: &'a NodePool, identity: &'a Identity) -> Frame<'a> {
+    Frame {
+        namespace: "shop",
+        pool,
+        identity,
+        platform: Platform::Kubernetes,
+        has_region_port: pool.spec.region_service.is_some(),
+        has_ipv6: false,
+        operator_namespace: Some("stator-system"),
+    }
+}
+
+/// What `make` makes for the first set of a pool with these fields.
+fn render<T>(fields: Value, make: impl FnOnce(Frame<'_>, &Set) -> T) -> T {
+    let mut pool = json!({"replicas": 3, "storage": {"size": "1Gi"}});
+    merge(&mut pool, fields);
+    let mut pool = NodePool::new("default", serde_json::from_value(pool).expect("a spec"));
+    pool.metadata.uid = Some("1234".to_owned());
+    let sets = layout::sets("default", &pool.spec);
+    let identity = Identity::mint([7; 16], "default", &sets).expect("enough nodes");
+    make(frame(&pool, &identity), &sets[0])
+}
+
 /// All objects of a cluster in the namespace `shop`.
 fn objects() -> Vec<Object> {
     let mut pool = NodePool::new("default", spec(3, &["a", "b", "c"]));
     pool.metadata.uid = Some("1234".to_owned());
     let sets = layout::sets("default", &pool.spec);
     let cluster = Identity::mint([7; 16], "default", &sets).expect("enough nodes");
-    let platform = Platform::Kubernetes;
-    let frame = Frame {
-        namespace: "shop",
-        pool: &pool,
-        identity: &cluster,
-        platform,
-        has_region_port: pool.spec.region_service.is_some(),
-    };
+    let frame = frame(&pool, &cluster);
     let today = date(2026, 12, 18);
     let ca = Authority::make(&cluster.id, today).expect("there is randomness");
     let leaf = ca.node("default-a-0", "default-a-0.stator-nodes.shop.svc", today);
@@ -102,20 +119,70 @@ fn no_annotation_depends_on_a_secret() {
 
 /// The pods of a pool with these fields.
 fn pod(fields: Value, platform: Platform) -> Value {
-    let mut pool = json!({"replicas": 3, "storage": {"size": "1Gi"}});
-    merge(&mut pool, fields);
-    let pool = NodePool::new("default", serde_json::from_value(pool).expect("a spec"));
-    let sets = layout::sets("default", &pool.spec);
-    let cluster = Identity::mint([7; 16], "default", &sets).expect("enough nodes");
-    let frame = Frame {
-        namespace: "shop",
-        pool: &pool,
-        identity: &cluster,
-        platform,
-        has_region_port: pool.spec.region_service.is_some(),
-    };
-    let set = stateful_set(frame, &sets[0], (3, "1Gi"), "stator.dev/node:1", "us-east-1").value;
-    set.pointer("/spec/template").cloned().expect("a set has a template")
+    render(fields, |frame, set| {
+        nodes::pod_template(Frame { platform, ..frame }, set, "localhost/node:1", "us-east-1")
+    })
+}
+
+fn names(list: &Value) -> Vec<&str> {
+    list.as_array().expect("a list").iter().filter_map(|it| it["name"].as_str()).collect()
+}
+
+#[test]
+fn variables_volumes_and_containers_follow_those_of_the_node() {
+    let mounts = json!([{"name": "files", "mountPath": "/files"}]);
+    let plugin = json!({"image": "kms", "socket": "/run/kms/socket", "volumeMounts": mounts});
+    let fields = json!({
+        "encryption": {"keys": [{"name": "kms", "plugin": plugin}]},
+        "template": {
+            "node": {"env": [{"name": "HTTPS_PROXY", "value": "proxy"}], "volumeMounts": mounts},
+            "spec": {
+                "volumes": [{"name": "files", "emptyDir": {}}],
+                "initContainers": [{"name": "before"}],
+                "containers": [{"name": "beside"}],
+            },
+        },
+    });
+    let pod = &pod(fields.clone(), Platform::Kubernetes)["spec"];
+    assert_eq!(names(&pod["containers"]), ["node", "beside"]);
+    assert_eq!(names(&pod["initContainers"]), ["key-kms", "before"]);
+    assert_eq!(names(&pod["initContainers"][0]["volumeMounts"]), ["key-kms", "files"]);
+    assert_eq!(names(&pod["volumes"]), ["config", "certificates", "key-kms", "files"]);
+    let node = &pod["containers"][0];
+    assert_eq!(names(&node["env"]), ["POD_NAME", "STATOR_MEMORY_REQUEST", "HTTPS_PROXY"]);
+    assert_eq!(
+        names(&node["volumeMounts"]),
+        ["data", "config", "certificates", "key-kms", "files"]
+    );
+    let recovery =
+        render(fields, |frame, set| recovery_pod(frame, (set, "n"), "r", &[], ("i", "eu")).value);
+    assert_eq!(names(&recovery["spec"]["containers"]), ["node"]);
+}
+
+#[test]
+fn a_login_to_vault_has_a_token_of_the_service_account() {
+    let login = json!({"role": "shop", "audience": "vault"});
+    let vault = json!({"address": "https://v", "key": "k", "login": login, "secretName": "ca", "privateAuthority": true});
+    let fields = json!({"encryption": {"keys": [{"name": "v", "vault": vault}]}});
+    let sources = json!([
+        {"serviceAccountToken": {"path": "token", "audience": "vault"}},
+        {"secret": {"name": "ca", "items": [{"key": "ca.crt", "path": "ca.crt"}]}},
+    ]);
+    let pod = pod(fields.clone(), Platform::Kubernetes);
+    assert_eq!(pod["spec"]["volumes"][2]["projected"]["sources"], sources);
+    let config = render(fields, |frame, _| encryption::config(frame)).expect("there is one");
+    assert_eq!(config["keys"][0]["vault"]["login"], json!({"role": "shop"}));
+}
+
+#[test]
+fn with_ipv6_no_port_is_of_ipv4_alone() {
+    let fields = json!({"clientTls": {}, "regionService": {"type": "ClusterIP"}});
+    let (config, service) = render(fields, |frame, set| {
+        let frame = Frame { has_ipv6: true, ..frame };
+        (config(frame, set, "eu").value.to_string(), network(frame).remove(0).value)
+    });
+    assert_eq!((config.matches("[::]:").count(), config.contains("0.0.0.0")), (5, false));
+    assert_eq!(service["spec"]["ipFamilyPolicy"], "PreferDualStack");
 }
 
 #[test]
@@ -167,66 +234,69 @@ region: us-east-1
     assert_eq!(text, wanted);
 }
 
-/// Whether a NetworkPolicy lets a pod with these labels, in a namespace of this kind, reach the port of this name.
-fn lets_in(policy: &NetworkPolicy, from: &Value, is_neighbour: bool, port: &str) -> bool {
-    let rules = policy.spec.iter().flat_map(|spec| spec.ingress.iter().flatten());
-    rules.into_iter().any(|rule| {
-        let mut ports = rule.ports.iter().flatten();
-        let is_open = ports.any(|it| it.port == Some(IntOrString::String(port.to_owned())));
-        let is_meant = |peer: &NetworkPolicyPeer| {
-            // None of the rules names other namespaces.
-            assert_eq!(peer.namespace_selector, None);
-            let wanted = peer.pod_selector.as_ref().and_then(|it| it.match_labels.as_ref());
-            is_neighbour && wanted.is_none_or(|wanted| has_all(from, &json!(wanted)))
-        };
-        is_open && rule.from.as_ref().is_none_or(|from| from.iter().any(is_meant))
-    })
+/// Which of the ports dynamodb, peer, admin and regions the policy of a pool lets a pod with these labels reach from this namespace.
+fn reached(fields: &Value, labels: &Value, namespace: &str) -> Vec<&'static str> {
+    let policy = render(fields.clone(), |frame, _| ingress::policy(frame).value);
+    let policy: NetworkPolicy = serde_json::from_value(policy).expect("a policy");
+    let selects = |selector: &LabelSelector, labels: &Value| {
+        selector.match_labels.as_ref().is_none_or(|wanted| has_all(labels, &json!(wanted)))
+    };
+    let is_meant = |peer: &NetworkPolicyPeer| {
+        let name = json!({"kubernetes.io/metadata.name": namespace});
+        peer.namespace_selector.as_ref().map_or(namespace == "shop", |it| selects(it, &name))
+            && peer.pod_selector.as_ref().is_none_or(|it| selects(it, labels))
+    };
+    let lets_in = |port: &&str| {
+        policy.spec.iter().flat_map(|spec| spec.ingress.iter().flatten()).any(|rule| {
+            let (mut ports, from) = (rule.ports.iter().flatten(), rule.from.as_deref());
+            ports.any(|it| it.port == Some(IntOrString::String((*port).to_owned())))
+                && from.is_none_or(|from| from.is_empty() || from.iter().any(is_meant))
+        })
+    };
+    ["dynamodb", "peer", "admin", "regions"].into_iter().filter(lets_in).collect()
 }
 
 #[test]
 fn only_nodes_reach_the_port_of_nodes() {
-    let is_policy = |it: &Object| it.resource.kind == "NetworkPolicy" && it.name() == NODES;
-    let policy = objects().into_iter().find(is_policy).expect("there is one").value;
-    let policy: NetworkPolicy = serde_json::from_value(policy).expect("a policy");
-    let (node, other) = (json!(selector(None)), json!({"app": "shop"}));
-    let flows = [
-        ("a node of the cluster", &node, true, [true, true, true]),
-        ("a node of another cluster", &node, false, [true, false, true]),
-        ("an application beside it", &other, true, [true, false, true]),
-        ("an application or Prometheus elsewhere", &other, false, [true, false, true]),
-    ];
-    for (source, labels, is_neighbour, wanted) in flows {
-        let allowed =
-            ["dynamodb", "peer", "admin"].map(|port| lets_in(&policy, labels, is_neighbour, port));
-        println!("{source}: dynamodb, peer, admin: {allowed:?}");
-        assert_eq!(allowed, wanted, "{source}");
+    let (pool, node, other) = (json!({}), json!(selector(None)), json!({"app": "shop"}));
+    assert_eq!(reached(&pool, &node, "shop"), ["dynamodb", "peer", "admin"]);
+    for (labels, namespace) in [(&node, "elsewhere"), (&other, "shop"), (&other, "elsewhere")] {
+        assert_eq!(reached(&pool, labels, namespace), ["dynamodb", "admin"]);
+    }
+}
+
+#[test]
+fn a_narrow_policy_lets_in_the_listed_peers_the_nodes_and_the_operator() {
+    let app = json!({"app": "shop"});
+    let pool = json!({
+        "regionService": {"type": "ClusterIP"},
+        "networkPolicy": {"clientsFrom": [{"podSelector": {"matchLabels": app}}], "metricsFrom": [], "regionsFrom": []},
+    });
+    let operator =
+        json!({"app.kubernetes.io/name": "stator", "app.kubernetes.io/component": "operator"});
+    assert_eq!(reached(&pool, &app, "shop"), ["dynamodb"]);
+    assert_eq!(reached(&pool, &json!(selector(None)), "shop"), ["peer", "admin"]);
+    assert_eq!(reached(&pool, &operator, "stator-system"), ["admin"]);
+    for labels in [&app, &operator] {
+        assert_eq!(reached(&pool, labels, "elsewhere"), [""; 0]);
     }
 }
 
 #[test]
 fn only_a_pool_with_a_service_for_regions_has_their_port() {
-    let rendered = |service: Value| {
-        let pool = json!({"storage": {"size": "1Gi"}, "regionService": service});
-        let mut pool = NodePool::new("default", serde_json::from_value(pool).expect("a spec"));
-        pool.metadata.uid = Some("1234".to_owned());
-        let sets = layout::sets("default", &pool.spec);
-        let identity = &Identity::mint([7; 16], "default", &sets).expect("enough nodes");
-        let (platform, has_region_port) = (Platform::Kubernetes, !service.is_null());
-        let frame = Frame { namespace: "shop", pool: &pool, identity, platform, has_region_port };
-        let policy = network(frame).into_iter().find(|it| it.resource.kind == "NetworkPolicy");
-        let set = stateful_set(frame, &sets[0], (3, "1Gi"), "stator.dev/node:1", "eu");
-        [config(frame, &sets[0], "eu"), set, policy.expect("there is one")].map(|it| it.value)
+    let rendered = |fields: &Value| {
+        render(fields.clone(), |frame, set| {
+            let nodes = stateful_set(frame, set, (3, "1Gi"), "localhost/node:1", "eu");
+            [config(frame, set, "eu"), nodes, ingress::policy(frame)].map(|it| it.value)
+        })
     };
-    assert!(!json!(rendered(Value::Null)).to_string().contains("regions"));
-    let [config, set, policy] = rendered(json!({"type": "ClusterIP"}));
+    assert!(!json!(rendered(&json!({}))).to_string().contains("regions"));
+    let pool = json!({"regionService": {"type": "ClusterIP"}});
+    let [config, set, _] = rendered(&pool);
     assert!(
         config["data"]["node.yaml"].as_str().unwrap().contains(r#", regions: "0.0.0.0:7100"}"#)
     );
     let port = &set["spec"]["template"]["spec"]["containers"][0]["ports"][3];
     assert_eq!(*port, json!({"name": "regions", "protocol": "TCP", "containerPort": 7100}));
-    let policy = serde_json::from_value(policy).expect("a policy");
-    assert!(
-        lets_in(&policy, &json!({}), false, "regions")
-            && !lets_in(&policy, &json!({}), false, "peer")
-    );
+    assert_eq!(reached(&pool, &json!({}), "elsewhere"), ["dynamodb", "admin", "regions"]);
 }

@@ -31,8 +31,12 @@ pub(super) enum Hold {
     NoCluster,
     #[error("{node} gives no metrics: it is down, or of an older version")]
     Silent { node: String },
-    #[error("Prometheus does not answer: correct prometheus.url of the chart, or take it out")]
+    #[error(
+        "Prometheus does not answer: correct prometheus.url and caCertificate of the chart, or take them out; the operator's log has the cause"
+    )]
     NoPrometheus,
+    #[error("Prometheus refuses the operator: correct the token and the tenant in the chart")]
+    Unauthorized,
     #[error(
         "Prometheus has no metrics of {node}: have it scrape all nodes, with the labels namespace and pod"
     )]
@@ -54,7 +58,7 @@ impl Hold {
     pub(super) const fn reason(&self) -> &'static str {
         match self {
             Self::Collecting => "CollectingMetrics",
-            Self::NoCluster | Self::NoPrometheus => "MetricsUnavailable",
+            Self::NoCluster | Self::NoPrometheus | Self::Unauthorized => "MetricsUnavailable",
             Self::Silent { .. } | Self::Missing { .. } | Self::NoSeries => "MetricsIncomplete",
             Self::Stale { .. } => "MetricsStale",
             Self::Implausible(_) => "MetricsImplausible",
@@ -90,15 +94,18 @@ impl Source {
             .map(async |node| Some((node.clone(), Scrape::of(node, namespace, client).await?)));
         self.scrapes = join_all(scrapes).await.into_iter().flatten().collect();
         let sample = sum(&nodes, &before, &self.scrapes)?;
-        let Some(url) = &settings.prometheus else { return Ok(sample) };
+        let Some(url) = &settings.prometheus.url else { return Ok(sample) };
         direct.push_front(sample);
         direct.truncate(CONFIRMING);
         self.direct = direct;
         let window = settings.interval * RATE_INTERVALS;
-        let sample = prometheus::read(url, namespace, &nodes, window).await;
+        let sample = prometheus::read((url, &settings.prometheus), namespace, &nodes, window).await;
         let confirmed = sample.and_then(|sample| confirm(sample, &self.direct));
         // Prometheus needs time to find new nodes, too.
-        let is_early = |hold: &Hold| self.direct.len() < CONFIRMING && *hold != Hold::NoPrometheus;
+        let is_early = |hold: &Hold| {
+            self.direct.len() < CONFIRMING
+                && !matches!(hold, Hold::NoPrometheus | Hold::Unauthorized)
+        };
         confirmed.map_err(|hold| if is_early(&hold) { Hold::Collecting } else { hold })
     }
 

@@ -56,7 +56,8 @@ impl Scaler {
             + DeserializeOwned,
         T: PartialEq + Serialize,
     {
-        let source = if self.settings.prometheus.is_some() { "Prometheus" } else { "the nodes" };
+        let source =
+            if self.settings.prometheus.url.is_some() { "Prometheus" } else { "the nodes" };
         let said = match activity {
             Activity::Unwanted => None,
             Activity::Active => {

@@ -19,6 +19,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
     match reason {
         Reason::TableActive
         | Reason::NodesReady
+        | Reason::UpgradeQueued
         | Reason::StoreReady
         | Reason::BackupAvailable
         | Reason::KeyAccepted

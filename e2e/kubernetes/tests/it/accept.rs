@@ -15,6 +15,7 @@ mod operators;
 mod prometheus;
 mod regions;
 mod released;
+mod rollout;
 mod scaling;
 mod settings;
 mod sidecars;

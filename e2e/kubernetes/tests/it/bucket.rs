@@ -110,7 +110,8 @@ async fn own_address(namespace: &Namespace) -> String {
     let hosts = hosts.list(&ListParams::default()).await.expect("hosts can be listed");
     let mut addresses = hosts.into_iter().filter_map(|host| host.status?.addresses).flatten();
     let host = addresses.find(|it| it.type_ == "InternalIP").expect("a host has an address");
-    let socket = UdpSocket::bind("0.0.0.0:0").expect("a port is free");
+    let any = if host.address.contains(':') { "[::]:0" } else { "0.0.0.0:0" };
+    let socket = UdpSocket::bind(any).expect("a port is free");
     socket.connect((host.address, 10_250)).expect("there is a route to the hosts");
     socket.local_addr().expect("it has one").ip().to_string()
 }

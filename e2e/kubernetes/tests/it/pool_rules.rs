@@ -51,6 +51,20 @@ async fn what_nodes_are_found_by_cannot_be_changed_in_their_template() {
             let refused = namespace.apply(&metadata(wrong)).await.expect_err(named).to_string();
             assert!(refused.contains(named), "{refused}");
         }
+        let volume = json!({"name": "data", "emptyDir": {}});
+        let mount = json!({"name": "files", "mountPath": "/var/lib/stator/log"});
+        for wrong in [
+            json!({"spec": {"volumes": [volume]}}),
+            json!({"spec": {"containers": [{"name": "node"}]}}),
+            json!({"spec": {"initContainers": [{"name": "key-a"}]}}),
+            json!({"node": {"env": [{"name": "POD_NAME"}]}}),
+            json!({"node": {"volumeMounts": [mount]}}),
+        ] {
+            let mut pool = paused("1Gi");
+            pool["spec"]["template"] = wrong;
+            let refused = namespace.apply(&pool).await.expect_err("it is taken").to_string();
+            assert!(refused.contains("are the "), "{refused}");
+        }
         let mut alike = paused("1Gi");
         alike["metadata"]["name"] = json!("other");
         alike["spec"]["zones"] = json!(["Rack.1", "rack-1"]);

@@ -83,3 +83,11 @@ fn what_is_new_is_written_whatever_webhooks_do() {
     let old = there(&set("node:1"), json!({}), Value::Null);
     assert_eq!(set("node:2").compare(&old), Sent::Outdated);
 }
+
+#[test]
+fn an_empty_value_that_the_api_server_drops_is_no_change() {
+    let mut back = set("");
+    let container = back.value.pointer_mut("/spec/template/spec/containers/0");
+    container.and_then(Value::as_object_mut).expect("there is one").remove("image");
+    assert_eq!(set("").compare(&there(&back, json!({}), Value::Null)), Sent::Same);
+}
