@@ -14,8 +14,16 @@ jobs:
         with:
           # The number of commits decides which long tests have their turn.
           fetch-depth: 0
-      # Some tests mount file systems and make network namespaces.
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: e2e/cluster/offline/programs/go.mod
+          cache: false
+      - run: .ci/run
+      - name: The tests that mount file systems or make network namespaces, if the runner has sudo
+        run: |
+          if sudo --non-interactive true; then
+            sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/tests any disk:: disks:: network:: links_are_cut
+          fi
   images:
     # As users make them. The tests above run in images of what was built for them.
     runs-on: ubuntu-24.04
