@@ -225,6 +225,7 @@ impl<'a> Reporter<'a> {
         if let Some(why) = self.report.why_void(&figure) {
             eprintln!("== {name}: rates and latencies are void: {why}");
         }
+        eprint!("{}", self.report.verdicts(&figure));
         self.report.figures.push(figure);
         self.report.write_json(&self.place.out)?;
         self.report.write_page(&self.page)

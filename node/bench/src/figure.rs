@@ -32,8 +32,10 @@ pub struct Row {
     pub unit: &'static str,
     /// What can be concluded from it on a machine that others use.
     pub basis: Basis,
-    /// What it is held to; nothing if it only explains another row.
+    /// What it is held to.
     pub goal: Option<Goal>,
+    /// Whether the page has it. Other rows only explain these.
+    pub is_shown: bool,
     /// What the median was taken of.
     pub samples: Vec<f64>,
     /// What else should be known.
@@ -99,8 +101,8 @@ impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Meets => "meets its goal",
-            Self::Misses => "**misses its goal**",
-            Self::BelowFloor => "**misses its floor**",
+            Self::Misses => "misses its goal",
+            Self::BelowFloor => "misses its floor",
         })
     }
 }
@@ -141,21 +143,27 @@ impl Row {
         samples: Vec<f64>,
     ) -> Self {
         let (what, value) = (what.into(), Estimate::of(&samples));
-        Self { what, value, unit, basis, goal: None, samples, note: String::new() }
+        Self { what, value, unit, basis, goal: None, is_shown: false, samples, note: String::new() }
     }
 
     /// A row of one value that was counted or measured once.
     pub fn single(what: impl Into<String>, unit: &'static str, basis: Basis, value: f64) -> Self {
         let (what, samples) = (what.into(), vec![value]);
         let value = Estimate::exact(value);
-        Self { what, value, unit, basis, goal: None, samples, note: String::new() }
+        Self { what, value, unit, basis, goal: None, is_shown: false, samples, note: String::new() }
     }
 
     /// The same, held to a goal.
     #[must_use]
     pub fn held_to(mut self, goal: Option<Goal>) -> Self {
-        self.goal = goal;
+        (self.goal, self.is_shown) = (goal, goal.is_some());
         self
+    }
+
+    /// The same, on the page without a goal.
+    #[must_use]
+    pub fn shown(self) -> Self {
+        Self { is_shown: true, ..self }
     }
 
     /// The same, with a note.

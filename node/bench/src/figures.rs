@@ -14,6 +14,7 @@ pub mod peer;
 pub mod put_latency;
 pub mod put_rate;
 pub mod put_syncs;
+pub mod rates;
 pub mod read_cpu;
 pub mod regions;
 pub mod replicated_writes;
@@ -31,6 +32,7 @@ use crate::figure::Figure;
 
 /// All figures. The last two take half of the time.
 pub const FIGURES: &[Figure] = &[
+    rates::FIGURE,
     peer::FIGURE,
     read_cpu::FIGURE,
     put_rate::FIGURE,

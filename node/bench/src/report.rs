@@ -63,15 +63,11 @@ impl Report {
         fs::write(path, self.page()).map_err(io(format!("write {}", path.display())))
     }
 
-    /// The page, as Markdown: what each figure is held to, and how it was measured. What only explains another figure is in the
-    /// file.
+    /// The page, as Markdown: the results of each figure, and how it was measured. What only explains a result is in the file.
     pub fn page(&self) -> String {
-        let mut page = String::from(INTRODUCTION);
         let it = &self.circumstances;
-        let _ = write!(
-            page,
-            "Commit `{}`, {} UTC, on {}, {} cores, {} GiB, Linux {}, {}: `{}`.\n\n\
-             | figure | result | goal | method |\n|---|---|---|---|\n",
+        let mut page = format!(
+            "{INTRODUCTION}Commit `{}`, {} UTC, on {}, {} cores, {} GiB, Linux {}, {}: `{}`.\n",
             it.commit,
             it.date,
             it.processor,
@@ -82,29 +78,37 @@ impl Report {
             self.command
         );
         for figure in &self.figures {
-            let judged = figure.rows.iter().filter_map(|row| Some((row, row.goal.as_ref()?)));
-            let held = judged.filter(|(row, _)| self.is_trusted(figure, row));
-            for (at, (row, goal)) in held.enumerate() {
-                let result = with_unit(row.value.median, row.unit);
-                let method = if at == 0 { figure.how } else { "as above" };
-                let _ = writeln!(
+            let line = |row: &Row| format!("| {} | {} |\n", row.what, result(row));
+            let lines: String = self.shown(figure).map(line).collect();
+            if !lines.is_empty() {
+                let Measured { title, how, .. } = figure;
+                let _ = write!(
                     page,
-                    "| {}: {} | {result}{} | {}{} | {method} |",
-                    figure.title,
-                    row.what,
-                    interval(row),
-                    bound(goal),
-                    verdict(row, goal),
+                    "\n## {title}\n\n| figure | result |\n|---|---|\n{lines}\n{how}\n"
                 );
             }
         }
         page + &self.void_figures()
     }
 
-    /// Why the wall-clock results of a figure are void, if it has any with a goal and they are.
+    /// The results of a figure beside their goals, for the terminal.
+    pub fn verdicts(&self, figure: &Measured) -> String {
+        let line = |row: &Row| {
+            let judged = |goal| format!("; goal {}{}", bound(goal), verdict(row, goal));
+            let goal = row.goal.as_ref().map(judged).unwrap_or_default();
+            format!("   {}: {}{goal}\n", row.what, result(row))
+        };
+        self.shown(figure).map(line).collect()
+    }
+
+    fn shown<'a>(&'a self, figure: &'a Measured) -> impl Iterator<Item = &'a Row> {
+        figure.rows.iter().filter(|row| row.is_shown && self.is_trusted(figure, row))
+    }
+
+    /// Why the wall-clock results of a figure are void, if the page has any and they are.
     pub fn why_void(&self, figure: &Measured) -> Option<String> {
         let load = self.circumstances.load_before;
-        if !figure.rows.iter().any(|row| row.goal.is_some() && row.basis == Basis::Wall) {
+        if !figure.rows.iter().any(|row| row.is_shown && row.basis == Basis::Wall) {
             None
         } else if load > QUIET_LOAD {
             Some(format!("the load average before the run was {load:.2}"))
@@ -121,7 +125,7 @@ impl Report {
         !row.value.median.is_nan() && (row.basis != Basis::Wall || self.why_void(figure).is_none())
     }
 
-    /// Names the figures that lack rows. Without this, the page of a busy machine would seem to miss fewer goals.
+    /// Names the figures that lack rows.
     fn void_figures(&self) -> String {
         let line = |figure: &Measured| {
             let why = self.why_void(figure)?;
@@ -133,11 +137,11 @@ impl Report {
 }
 
 const VOID: &str = "\n## Not shown\n\n\
-    The rates and latencies of these figures are void, so this run does not show that they meet their goals. \
+    The rates and latencies of these figures are void. \
     `stator-bench run NAME` measures one again.\n\n";
 
 const INTRODUCTION: &str = "# Benchmarks\n\n\
-    `make bench` writes this page, and every sample to `target/bench/results.json`. Most figures are ratios to what this machine can do \
+    `make bench` writes this page, and every sample to `target/bench/results.json`. After the first, most figures are ratios to what this machine can do \
     at all, measured in turns: a bare program does only what cannot be avoided, on the same core. The node is built as for images, and driven \
     over its socket, every reply checked; one core for the server and one for the client, unless the method says otherwise. Behind a \
     result is its 95 % interval. Times by the wall clock are shown only of a machine that nothing else used.\n\n";
@@ -154,11 +158,13 @@ fn verdict(row: &Row, goal: &Goal) -> String {
     if is_certain { format!(": {verdict}") } else { format!(": {verdict}, but not for certain") }
 }
 
-fn interval(row: &Row) -> String {
+/// The median, and its interval.
+fn result(row: &Row) -> String {
+    let median = with_unit(row.value.median, row.unit);
     if row.samples.len() < 2 {
-        return String::new();
+        return median;
     }
-    format!(" ({} to {})", number(row.value.low), number(row.value.high))
+    format!("{median} ({} to {})", number(row.value.low), number(row.value.high))
 }
 
 fn bound(goal: &Goal) -> String {
@@ -230,37 +236,44 @@ mod tests {
             disk: unknown.clone(),
             load_before,
         };
-        Report { circumstances, command: unknown, figures: vec![figure] }.page()
+        let report = Report { circumstances, command: unknown, figures: vec![figure] };
+        assert!(!report.page().contains("goal"));
+        report.verdicts(&report.figures[0]) + &report.page()
     }
 
     #[test]
     fn a_figure_that_misses_says_so() {
-        let missed = "| X: speed | 100 MB/s | ≥ 250: **misses its floor** |";
+        let missed = "speed: 100 MB/s; goal ≥ 250: misses its floor\n";
         assert!(report(0.1, 0.01, Basis::Wall).contains(missed));
-        assert!(report(9.0, 0.9, Basis::Cpu).contains(missed));
+        let page = report(9.0, 0.9, Basis::Cpu);
+        assert!(
+            page.contains(missed)
+                && page.contains("| speed | 100 MB/s |")
+                && !page.contains("aside")
+        );
     }
 
     #[test]
     fn an_interval_that_holds_the_goal_decides_nothing() {
         let row = Row::sampled("ratio", "x", Basis::Cpu, vec![1.3, 1.42, 1.6]);
         let page = report_of(0.1, 0.0, row.held_to(Goal::at_most(1.4, 1.8)));
-        assert!(page.contains("≤ 1.40: **misses its goal**, but not for certain |"), "{page}");
+        assert!(page.contains("≤ 1.40: misses its goal, but not for certain\n"), "{page}");
     }
 
     #[test]
     fn a_goal_outside_the_interval_is_missed_for_certain() {
         let row = Row::sampled("ratio", "x", Basis::Cpu, vec![4.8, 5.3, 5.6]);
         let page = report_of(0.1, 0.0, row.held_to(Goal::at_least(10.0, 5.0)));
-        assert!(page.contains("≥ 10.0: **misses its goal** |"), "{page}");
+        assert!(page.contains("≥ 10.0: misses its goal\n"), "{page}");
     }
 
     #[test]
     fn what_means_nothing_is_left_out() {
         let row = Row::single("memory", "MiB", Basis::Memory, f64::NAN);
         let unknown = report_of(0.1, 0.0, row.held_to(Goal::at_most(40.0, 80.0)));
-        assert!(!unknown.contains(": memory |"), "{unknown}");
-        assert!(!report(0.1, 0.2, Basis::Wall).contains(": speed |"));
-        assert!(!report(2.0, 0.0, Basis::Wall).contains(": speed |"));
+        assert!(!unknown.contains("| memory |"), "{unknown}");
+        assert!(!report(0.1, 0.2, Basis::Wall).contains("| speed |"));
+        assert!(!report(2.0, 0.0, Basis::Wall).contains("| speed |"));
     }
 
     #[test]

@@ -24,7 +24,7 @@ pub const FIGURE: Figure = Figure {
           program appends batches to a file that was written before, syncs each once, and puts its items \
           into fjall without a sync: as many items a batch, and as many bytes, as the node's log just had \
           (from the writes of its log thread). In turns bare, node, bare, echo; the guard is bare / bare. The \
-          bare loop hears no clients: an axum handler that reads the same requests and returns the bytes \
+          bare loop has no clients: an axum handler that reads the same requests and returns the bytes \
           of one of the node's replies costs what it leaves out, and a server on one core that wasted \
           nothing would do both.",
     run,
