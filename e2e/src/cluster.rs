@@ -4,7 +4,7 @@
 //! they are. A member keeps files and addresses while its process is away, so that clients made before go on
 //! with the next one.
 
-mod console;
+mod commands;
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -18,7 +18,7 @@ use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWrite
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-pub use self::console::admin;
+pub use self::commands::admin;
 use crate::certificates::{self, Authority};
 use crate::client::{ACCESS_KEY, config_without_endpoint, retrying};
 use crate::network::Network;

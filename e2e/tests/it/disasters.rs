@@ -41,7 +41,7 @@ fn id(number: u64) -> String {
 }
 
 async fn run(cluster: &Cluster, command: &str) -> Said {
-    let output = cluster.console(0).arg("--json").args(command.split_whitespace()).output().await;
+    let output = cluster.admin_cli(0).arg("--json").args(command.split_whitespace()).output().await;
     let output = output.unwrap();
     let lines = serde_json::Deserializer::from_slice(&output.stdout).into_iter();
     let complaints = String::from_utf8_lossy(&output.stderr).into_owned();

@@ -4,7 +4,7 @@
 //! around is decided elsewhere, in crates that never see any of these. In reading order: [`cli`], [`config`]
 //! and [`process`] (how it starts and stops), [`edge`] (the client port), [`node`] (the threads behind
 //! it), [`peer`] (messages between nodes), [`manifests`] (tables from files), [`admin`] and [`metrics`]
-//! (what an operator sees), [`console`] (the command line of operators), [`clock`] and [`random`] (the only
+//! (what an operator sees), [`commands`] (the command line of operators), [`clock`] and [`random`] (the only
 //! places that read either).
 
 pub mod admin;
@@ -12,8 +12,8 @@ mod at_once;
 mod audit;
 pub mod cli;
 pub mod clock;
+pub mod commands;
 pub mod config;
-pub mod console;
 pub mod edge;
 mod greeting;
 mod lines;

@@ -50,7 +50,7 @@ use crate::greeting::{greeting, place};
 use crate::manifests::{self, Manifests};
 use crate::node::{self, Node, data_dir};
 use crate::peer::TlsError;
-use crate::{clock, config, console};
+use crate::{clock, commands, config};
 
 /// The process could not start.
 const EXIT_START: u8 = 1;
@@ -140,8 +140,8 @@ pub fn run(cli: Cli) -> ExitCode {
         Command::Dev(options) => end(options.log_format, false, || dev(&options)),
         Command::Serve(options) => end(options.log_format, true, || member::serve(&options)),
         Command::Sidecar(options) => end(options.log_format, false, || sidecar::run(&options)),
-        Command::Admin(options) => console::run(&options),
-        Command::Recover(options) => console::recover::run(&options),
+        Command::Admin(options) => commands::run(&options),
+        Command::Recover(options) => commands::recover::run(&options),
     }
 }
 

@@ -117,7 +117,7 @@ fn commands(server: SocketAddr) -> Vec<(&'static str, Vec<Setting>)> {
 
 /// Runs a command, and returns what it has printed.
 async fn run(cluster: &Cluster, words: &str, settings: &[Setting], folder: &Path) -> String {
-    let mut command = cluster.console(0);
+    let mut command = cluster.admin_cli(0);
     command.env_clear().args(words.split(' '));
     for (name, value) in settings {
         if let Some(option) = name.strip_prefix('@') {

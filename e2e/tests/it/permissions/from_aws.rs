@@ -23,8 +23,8 @@ async fn run(cluster: &mut Cluster, scenarios: &[&str]) {
     until_ok(LIMIT, async || cluster.try_admin(NODE, "lead p0 node-0").await).await;
     provider.trust(cluster, "").await;
     cluster.admin(NODE, &format!("object-store put default file://{}", objects.display())).await;
-    let console = cluster.console(NODE).into_std();
-    let admin = [console.get_program()].into_iter().chain(console.get_args());
+    let cli = cluster.admin_cli(NODE).into_std();
+    let admin = [cli.get_program()].into_iter().chain(cli.get_args());
     let variables = [
         ("AWS_ACCESS_KEY_ID", ACCESS_KEY.0),
         ("AWS_SECRET_ACCESS_KEY", ACCESS_KEY.1),

@@ -48,8 +48,8 @@ pub(crate) fn run(options: &Admin) -> ExitCode {
         Ok(target) => target,
         Err(error) => return fail(&error, EXIT_FAILED),
     };
-    let console = Console { client, target, json: options.json };
-    match runtime.block_on(console.answer_by_name(&options.command)) {
+    let commands = AdminCli { client, target, json: options.json };
+    match runtime.block_on(commands.answer_by_name(&options.command)) {
         Ok(code) => code,
         Err(error) => fail(&error, EXIT_FAILED),
     }
@@ -74,14 +74,14 @@ fn plain(name: &str) -> Result<&str, Error> {
 }
 
 /// The node that answers, and how its answers are printed.
-struct Console {
+struct AdminCli {
     client: Client,
     /// The options that name this node.
     target: String,
     json: bool,
 }
 
-impl Console {
+impl AdminCli {
     /// Puts the names of nodes in the place of their ids if a command is refused.
     async fn answer_by_name(&self, command: &AdminCommand) -> Result<ExitCode, Error> {
         let answered = self.answer(command).await;

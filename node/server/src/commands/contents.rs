@@ -8,9 +8,9 @@ use stator_model::UnixMillis;
 
 use super::archive::{backups, period};
 use super::error::Error;
-use super::{Console, EXIT_FAILED, plain, report, show};
+use super::{AdminCli, EXIT_FAILED, plain, report, show};
 
-impl Console {
+impl AdminCli {
     pub(super) async fn list_archive(
         &self,
         store: &str,

@@ -11,11 +11,11 @@ use stator_model::UnixMillis;
 
 use super::cluster_restore::Mode;
 use super::error::Error;
-use super::{Console, EXIT_FAILED, plain, report, show};
+use super::{AdminCli, EXIT_FAILED, plain, report, show};
 use crate::cli::{ArchiveCommand, BackupCommand, RestoreCommand};
 use crate::random;
 
-impl Console {
+impl AdminCli {
     pub(super) async fn backup(&self, command: &BackupCommand) -> Result<(), Error> {
         match command {
             BackupCommand::List => {

@@ -69,20 +69,20 @@ impl Cluster {
     /// # Panics
     /// If it fails.
     pub async fn admin_text(&self, at: usize, ask: &str) -> String {
-        let output = self.console(at).args(ask.split_whitespace()).output().await;
+        let output = self.admin_cli(at).args(ask.split_whitespace()).output().await;
         let output = output.expect("the binary can be started");
         assert!(output.status.success(), "{output:?}");
         String::from_utf8(output.stdout).expect("is text")
     }
 
     fn admin_command(&self, at: usize) -> Command {
-        let mut command = self.console(at);
+        let mut command = self.admin_cli(at);
         command.arg("--json");
         command
     }
 
     /// `stator-node admin` as a person beside the member says it.
-    pub fn console(&self, at: usize) -> Command {
+    pub fn admin_cli(&self, at: usize) -> Command {
         let mut command = Command::new(binary());
         command.args(["admin", "--config"]);
         command.arg(self.data(at).with_file_name("node.yaml"));

@@ -231,7 +231,7 @@ pub(super) fn table(rows: Vec<Vec<String>>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::console::find::tests::described;
+    use crate::commands::find::tests::described;
 
     #[test]
     fn columns_stand_under_each_other() {

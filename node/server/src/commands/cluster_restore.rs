@@ -11,7 +11,7 @@ use stator_admin_client::cluster_restore::{Driver, Progress, State};
 use stator_model::UnixMillis;
 
 use super::error::Error;
-use super::{Console, EXIT_FAILED, EXIT_USAGE, plain, report, show};
+use super::{AdminCli, EXIT_FAILED, EXIT_USAGE, plain, report, show};
 use crate::cli::LostCluster;
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
@@ -27,7 +27,7 @@ pub(super) enum Mode {
     AcceptLoss,
 }
 
-impl Console {
+impl AdminCli {
     pub(super) async fn restore_cluster(
         &self,
         lost: &LostCluster,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use stator_admin::api::{CatalogRole, Node, NodeState};
 
 use super::error::Error;
-use super::{Console, find};
+use super::{AdminCli, find};
 
 /// How often to check how far it is.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
@@ -15,7 +15,7 @@ const REPLICAS: usize = 3;
 /// 128 and SIGINT, as in shells.
 const EXIT_INTERRUPTED: u8 = 130;
 
-impl Console {
+impl AdminCli {
     /// Has a node drained. With `wait`, prints how far it is, and returns when it has no replica any more.
     pub(super) async fn drain(&self, name: &str, wait: bool) -> Result<ExitCode, Error> {
         let node = self.node(name).await?;

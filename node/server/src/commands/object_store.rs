@@ -14,13 +14,13 @@ use stator_model::StoreUri;
 use stator_model::object_store::CREDENTIALS;
 
 use super::error::Error;
-use super::{Console, EXIT_FAILED, show};
+use super::{AdminCli, EXIT_FAILED, show};
 use crate::cli::{PutStore, StoreCommand};
 
 /// The most bytes that are read of a file: more than any field may have.
 const FILE_BYTES: u64 = 128 * 1024;
 
-impl Console {
+impl AdminCli {
     pub(super) async fn object_store(&self, command: &StoreCommand) -> Result<ExitCode, Error> {
         match command {
             StoreCommand::List => {

@@ -12,7 +12,7 @@ use stator_admin::api::{AccessKey, Explain, KeyChange, NewAccessKey, SecretKey};
 use stator_catalog::{AccessKeyId, Secret};
 
 use super::error::Error;
-use super::{Console, EXIT_FAILED, report};
+use super::{AdminCli, EXIT_FAILED, report};
 use crate::cli::{AccessKeyCommand, GrantOptions, TrustOptions};
 use crate::{clock, random};
 
@@ -28,7 +28,7 @@ struct GeneratedKey<'a> {
     secret: &'a str,
 }
 
-impl Console {
+impl AdminCli {
     pub(super) async fn access_key(&self, command: &AccessKeyCommand) -> Result<ExitCode, Error> {
         let known = self.client.access_keys().await?;
         let keys = &*known.access_keys;

@@ -5,10 +5,10 @@ use stator_admin::api::{DeclareRemote, DeclareReplicas, Regions, Remote, Replica
 
 use super::error::Error;
 use super::object_store::read;
-use super::{Console, plain, show};
+use super::{AdminCli, plain, show};
 use crate::cli::RegionCommand;
 
-impl Console {
+impl AdminCli {
     pub(super) async fn region(&self, command: &RegionCommand) -> Result<(), Error> {
         match command {
             RegionCommand::List => {}

@@ -4,10 +4,10 @@ use stator_admin::api::DeletedTable;
 use stator_model::UnixMillis;
 
 use super::error::Error;
-use super::{Console, plain, show};
+use super::{AdminCli, plain, show};
 use crate::cli::DeletedTableCommand;
 
-impl Console {
+impl AdminCli {
     pub(super) async fn deleted_table(&self, command: &DeletedTableCommand) -> Result<(), Error> {
         match command {
             DeletedTableCommand::List => {
