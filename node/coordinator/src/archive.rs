@@ -33,11 +33,9 @@ mod status;
 mod stores;
 
 use std::pin::pin;
-use std::time::Duration;
 
 use futures_util::future::select;
-use stator_archive::Sizes;
-use stator_model::{BackupId, PartitionId, TableId, UnixMillis};
+use stator_model::{BackupId, PartitionId, TableId};
 use stator_replica::Published;
 
 pub use self::housekeeping::{keep_house, needs};
@@ -48,37 +46,13 @@ pub(crate) use self::period::period;
 pub use self::probe::probe;
 pub(crate) use self::promises::{promised_tables, promises};
 pub use self::question::answer;
-pub use self::restore::Report;
 pub use self::source::{Source, Unrestorable, Wanted, find, lost};
 pub(crate) use self::source::{by_id, described, recorded};
 pub use self::state::Archives;
 pub use self::status::{Behind, Freshness, Window, window};
 pub use self::stores::{Store, StoreError, store, stores};
 use crate::Environment;
-
-/// How long to wait after a failure, at first and at most.
-const PAUSES: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(5));
-
-/// How a node archives.
-#[derive(Clone, Copy, Debug)]
-pub struct ArchiveSettings {
-    /// How large objects get.
-    pub sizes: Sizes,
-    /// A partition without writes shows the archive at least so often that it had none.
-    pub idle_closed_every: Duration,
-    /// How often the archive is rolled up, and what is not needed is deleted.
-    pub housekeeping_every: Duration,
-}
-
-impl ArchiveSettings {
-    /// Those of a server.
-    pub const SERVER: Self = Self {
-        sizes: Sizes::SERVER,
-        // With the upload, that is within a minute.
-        idle_closed_every: Duration::from_secs(55),
-        housekeeping_every: Duration::from_secs(60 * 60),
-    };
-}
+use crate::base::leads;
 
 /// Something that a node does, most of it for as long as it leads. There is one task for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -128,7 +102,7 @@ pub fn to_do(picture: &Published) -> Vec<Work> {
 pub async fn run(here: &impl Environment, work: Work) {
     match work {
         Work::Upload(table) => {
-            let upload = here.shared().archives.begin(table);
+            let upload = here.shared().state::<Archives>().begin(table);
             // IMPORTANT: they end together. One that went on alone would keep the task from being begun anew.
             select(pin!(packs::run(here, &upload)), pin!(bases::run(here, &upload))).await;
         }
@@ -138,25 +112,5 @@ pub async fn run(here: &impl Environment, work: Work) {
         Work::Inventory => inventory::run(here).await,
         Work::Merge => sharing::merge(here).await,
         Work::Keys => stores::keep_keys(here).await,
-    }
-}
-
-fn leads(picture: &Published, partition: PartitionId) -> bool {
-    picture.replicas.get(&partition).is_some_and(|handle| handle.is_serving())
-}
-
-/// The time by which timestamps are given.
-pub fn agreed(here: &impl Environment) -> UnixMillis {
-    here.view(|picture| picture.ahead.agreed(here.wall()))
-}
-
-/// Pauses that grow with each failure in a row.
-#[derive(Default)]
-pub(crate) struct Backoff(Duration);
-
-impl Backoff {
-    pub(crate) async fn wait(&mut self, here: &impl Environment) {
-        self.0 = (self.0 * 2).clamp(PAUSES.0, PAUSES.1);
-        here.sleep(self.0).await;
     }
 }

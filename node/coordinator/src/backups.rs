@@ -15,8 +15,8 @@ use stator_protocol::ApiError;
 
 use crate::archive::backups::BackupOrder;
 use crate::archive::{self, Freshness, Unrestorable, Wanted};
-use crate::tables::{NotMade, allow, decide, described, propose};
-use crate::{DEADLINE, Environment, committed, tables};
+use crate::base::catalog::{self, NotMade, allow, decide, described, propose};
+use crate::{DEADLINE, Environment, committed};
 
 /// Answers a request that changes nothing.
 pub(crate) async fn look_at(here: &impl Environment, look: &BackupLook) -> Result<Reply, ApiError> {
@@ -43,7 +43,7 @@ pub(crate) async fn change(
     if !here.is_alone() {
         let deadline = here.now() + DEADLINE;
         let index = committed(here, deadline).await.ok_or(NotMade::NotLeader(None))?;
-        if !tables::has_catalog_up_to(here, index, deadline).await {
+        if !catalog::has_catalog_up_to(here, index, deadline).await {
             return Err(NotMade::NotLeader(None));
         }
     }

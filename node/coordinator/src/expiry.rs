@@ -7,8 +7,8 @@ use stator_model::{Expiry, TableStatus, UnixMillis};
 use stator_operation::ItemCommand;
 use stator_replica::expiry;
 
-use crate::items::write;
-use crate::{Environment, Noted};
+use crate::base::route::write;
+use crate::{Environment, Observation};
 
 /// Intervals between two searches for all expired items. The searches in between find only those that have expired since: what was
 /// deleted slows a search down for a while.
@@ -40,7 +40,7 @@ pub async fn expire_since(here: &impl Environment, since: Expiry, now: UnixMilli
         let deletes = commands.into_iter().map(|command| write(here, command.into()));
         for result in here.all(deletes.collect()).await {
             match result {
-                Ok(written) if written.attributes().is_some() => here.note(Noted::Expired),
+                Ok(written) if written.attributes().is_some() => here.note(Observation::Expired),
                 Ok(_) => {}
                 // The node is overloaded, or does not lead any more: the leader finds it again.
                 Err(_) => is_done = false,

@@ -1,25 +1,20 @@
 //! Requests about items and streams: where they go, and what comes back.
 
-use std::time::Duration;
+mod sidecar;
+pub mod statements;
 
 use stator_catalog::Catalog;
 use stator_operation::ServiceInfo;
 use stator_operation::permission::{Guard, Judge};
 use stator_operation::transaction::Try;
-use stator_operation::{
-    ItemCommand, ItemRequest, ItemWork, Operation, Reply, Request, StreamRequest, Written,
-};
-use stator_protocol::{ApiError, ErrorCode};
-use stator_route::{ReadRoute, ReadStep, Reading, WriteRoute, WriteStep};
+use stator_operation::{ItemRequest, ItemWork, Operation, Reply, Request, StreamRequest};
+use stator_protocol::ApiError;
 
-use crate::sidecars::{self, Exchange};
-use crate::unfinished::expected;
-use crate::{DEADLINE, Environment, Known, elsewhere, look_up, submit, tables, transactions};
-
-/// How long a request waits whose partition has no leader, at first: another leader takes over within milliseconds if the last
-/// one hands over. Twice as long each time, for else it takes a second.
-const FIRST_RETRY: Duration = Duration::from_millis(2);
-const LAST_RETRY: Duration = Duration::from_millis(32);
+use crate::base::catalog::{self, may_be_behind};
+use crate::base::route::read;
+pub use crate::base::route::write;
+use crate::sidecars::Exchange;
+use crate::{DEADLINE, Environment, transactions};
 
 /// A request as the client sent it, to be read again or forwarded.
 #[derive(Clone, Copy, Debug)]
@@ -63,7 +58,7 @@ pub async fn answer(
     sent: Sent<'_>,
 ) -> Result<Reply, ApiError> {
     if let Some(exchange) = sent.sidecar {
-        return Box::pin(sidecars::answer(here, request, sent, exchange)).await;
+        return Box::pin(sidecar::answer(here, request, sent, exchange)).await;
     }
     let work = check(here, request, sent).await?;
     carry_out(here, work).await
@@ -124,7 +119,7 @@ pub async fn carry_out(here: &impl Environment, work: ItemWork) -> Result<Reply,
         ItemWork::TransactGet(transaction) => {
             Box::pin(transactions::get(here, &transaction)).await.map(Reply::TransactGetItems)
         }
-        ItemWork::Statements(work) => Box::pin(crate::statements::carry_out(here, work)).await,
+        ItemWork::Statements(work) => Box::pin(statements::carry_out(here, work)).await,
     }
 }
 
@@ -146,7 +141,7 @@ pub async fn stream(
     let work = match check(request) {
         // The stream may have been enabled a moment ago, by way of another node.
         Err(error) if may_be_behind(here, &error) => {
-            if !tables::catch_up(here, here.now() + DEADLINE).await {
+            if !catalog::catch_up(here, here.now() + DEADLINE).await {
                 return Err(ApiError::unavailable());
             }
             let Request::Stream(again) = Request::parse(sent.operation, sent.body)? else {
@@ -159,23 +154,13 @@ pub async fn stream(
     read(here, work).await
 }
 
-/// Whether a table is not found that may be there: another node may have made it a moment ago.
-pub(crate) fn may_be_behind(here: &impl Environment, error: &ApiError) -> bool {
-    let not_found = [
-        ErrorCode::ResourceNotFoundException,
-        ErrorCode::TableNotFoundException,
-        ErrorCode::BackupNotFoundException,
-    ];
-    !here.is_alone() && not_found.contains(&error.code())
-}
-
 /// Checks a request once more, against the tables that there were when it came.
 async fn check_again(
     here: &impl Environment,
     sent: Sent<'_>,
     error: ApiError,
 ) -> Result<ItemWork, ApiError> {
-    if !tables::catch_up(here, here.now() + DEADLINE).await {
+    if !catalog::catch_up(here, here.now() + DEADLINE).await {
         return Err(ApiError::unavailable());
     }
     match Request::parse(sent.operation, sent.body)? {
@@ -193,76 +178,4 @@ async fn check_again(
         | Request::BackupLook(_)
         | Request::Stream(_) => Err(error),
     }
-}
-
-/// Carries a command on an item out, wherever its partition is led.
-///
-/// # Errors
-/// What the client gets instead.
-pub async fn write(
-    here: &impl Environment,
-    command: Box<ItemCommand>,
-) -> Result<Written, ApiError> {
-    let deadline = here.now() + DEADLINE;
-    let mut route = WriteRoute::new(command, deadline);
-    let mut pause = FIRST_RETRY;
-    loop {
-        let step = here
-            .view(|picture| route.next(&picture.catalog, &Known::new(here, picture), here.now()));
-        match step {
-            WriteStep::Done(result) => return result,
-            WriteStep::Wait => wait(here, &mut pause).await,
-            WriteStep::Forward { node, command, remaining } => {
-                let attempt = Box::pin(elsewhere::write(here, node, command, remaining)).await;
-                route.answered(attempt);
-            }
-            WriteStep::Submit(partition, command) => {
-                route.answered(submit(here, partition, command, deadline).await?);
-            }
-        }
-    }
-}
-
-/// Reads part after part, each where it lies.
-pub(crate) async fn read<R: Reading>(
-    here: &impl Environment,
-    command: R,
-) -> Result<R::Output, ApiError> {
-    let deadline = here.now() + DEADLINE;
-    let mut route = ReadRoute::new(command, deadline);
-    let mut room = here.shared().unfinished.room();
-    let mut pause = FIRST_RETRY;
-    loop {
-        let step = here
-            .view(|picture| route.next(&picture.catalog, &Known::new(here, picture), here.now()));
-        let held = route.held() + expected(&step);
-        let end = || here.sleep(deadline.saturating_sub(here.now()));
-        if !room.grow(held, end).await {
-            route.end(ApiError::unavailable());
-            continue;
-        }
-        match step {
-            ReadStep::Done(result) => return result,
-            ReadStep::Wait => wait(here, &mut pause).await,
-            ReadStep::Forward { node, part, remaining } => {
-                match Box::pin(elsewhere::read(here, node, &part, remaining)).await {
-                    Some(answer) => route.answered(&part, answer),
-                    None => route.lost(),
-                }
-            }
-            ReadStep::Read(partition, part) => {
-                match look_up(here, partition, (&part, &part), deadline).await {
-                    Ok(Some(found)) => route.found(&part, found),
-                    Ok(None) => route.not_here(),
-                    Err(error) => route.failed(error),
-                }
-            }
-        }
-    }
-}
-
-/// Waits for a newer picture, and no longer than that; the next time for longer.
-async fn wait(here: &impl Environment, pause: &mut Duration) {
-    here.changed(*pause).await;
-    *pause = (*pause * 2).min(LAST_RETRY);
 }

@@ -37,36 +37,10 @@ pub(crate) use self::progress::progress;
 pub(crate) use self::protection::check_removal;
 pub use self::state::{Backlog, Regions};
 use crate::Environment;
-use crate::elsewhere::misunderstood;
+use crate::base::remote::misunderstood;
 
 /// How long another region may take to answer a question of few bytes.
 const ANSWER_TIME: Duration = Duration::from_secs(3);
-
-/// How often the members of global tables talk, and how long they wait.
-#[derive(Clone, Copy, Debug)]
-pub struct RegionSettings {
-    /// How often they tell each other what they know, while nothing changes.
-    pub exchange_every: Duration,
-    /// How often the horizon moves.
-    pub horizon_every: Duration,
-    /// How often tombstones are looked at.
-    pub sweep_every: Duration,
-    /// How long a member that is to leave may be silent before it is taken for lost.
-    pub leaver_patience: Duration,
-    /// How long a member that leaves waits for a silent one to take its last writes.
-    pub receiver_patience: Duration,
-}
-
-impl RegionSettings {
-    /// Those of a server.
-    pub const SERVER: Self = Self {
-        exchange_every: Duration::from_secs(5),
-        horizon_every: Duration::from_secs(10 * 60),
-        sweep_every: Duration::from_secs(30),
-        leaver_patience: Duration::from_secs(60),
-        receiver_patience: Duration::from_secs(10 * 60),
-    };
-}
 
 /// Something that a node does for as long as it leads. There is one task for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -13,8 +13,8 @@ use stator_operation::{ItemCommand, Request};
 use stator_protocol::ApiError;
 use stator_route::{Attempt, ServedRead, ServedReadStep, ServedWrite, ServedWriteStep};
 
-use crate::elsewhere::misunderstood;
-use crate::tables::NotMade;
+use crate::base::catalog::NotMade;
+use crate::base::remote::misunderstood;
 use crate::{DEADLINE, Environment, Known, committed, indexes, look_up, submit, tables};
 
 /// The command that another node sent, and how long an answer is of use.

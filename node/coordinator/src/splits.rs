@@ -15,12 +15,13 @@ use stator_model::{PartitionId, TableDescription, planted};
 use stator_replica::split::{self, Distribution};
 use stator_replica::{Event, Published, ReplicaHandle, feed};
 
-use crate::operators::{Order, operate};
-use crate::{Environment, indexes};
+use crate::Environment;
+use crate::base::feeds;
+use crate::base::orders::NodeOrder;
 
 mod due;
 
-pub use self::due::{SplitCause, max_bytes, watch};
+pub use self::due::{max_bytes, watch};
 
 /// How long a step has to show before it is taken again.
 const AGAIN_AFTER: Duration = Duration::from_millis(100);
@@ -101,10 +102,10 @@ async fn release(
         // IMPORTANT: an index knows a late item by a newer change from the same source. Changes of the child come from another one.
         let has_sent = feed::has_sent_items(here.engine(), parent, index);
         if here.readable(partition, UNREADABLE, has_sent)? && !planted!(SplitNotFenced) {
-            indexes::fence(here, parent, index, at).await.then_some(())?;
+            feeds::fence(here, parent, index, at).await.then_some(())?;
         }
     }
-    operate(here, &Order::ReleaseChild(child.get())).await.ok()
+    NodeOrder::ReleaseChild(child.get()).send(here).await.then_some(())
 }
 
 /// The border that halves the bytes of a partition; `None` if none has items on both sides.

@@ -11,52 +11,25 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stator_catalog::{Command, Outcome, Refusal};
-use stator_model::{LogIndex, NodeId, PartitionId, TableDescription};
+use stator_model::{NodeId, PartitionId, TableDescription};
 use stator_operation::wire::{ControlAnswer, ControlRequest};
 use stator_operation::{
-    Alteration, DescribedTable, Look, Operation, Reply, Request, TableReference, TableStatistics,
-    create_table, delete_table, describe_table, list_tables,
+    Alteration, Look, Operation, Reply, Request, TableReference, TableStatistics, create_table,
+    delete_table, describe_table, list_tables,
 };
 use stator_protocol::ApiError;
-use stator_replica::{CatalogAnswer, CatalogRequest, Event, NotDone};
-use tokio::sync::oneshot;
 
-use crate::items::{Sent, may_be_behind};
+pub use crate::base::catalog::{NotMade, catch_up, decide, has_catalog_up_to, propose};
+use crate::base::catalog::{allow, described, may_be_behind};
+use crate::base::remote;
+use crate::items::Sent;
 use crate::{
-    DEADLINE, Environment, LeaderAnswer, Lost, Noted, RETRY_AFTER, ask_leader, backups, committed,
-    elsewhere, held, leader_of, regions, transfer,
+    DEADLINE, Environment, LeaderAnswer, Lost, Observation, ask_leader, backups, held, leader_of,
+    regions, transfer,
 };
 
 /// How long a look at tables waits for the leader of the catalog: an election, and a little.
 const PATIENCE: Duration = Duration::from_secs(4);
-
-/// The catalog has not made a change.
-#[derive(Debug)]
-pub enum NotMade {
-    /// The client gets this.
-    Refused(ApiError),
-    /// It is led by another node, if by any.
-    NotLeader(Option<NodeId>),
-    /// Perhaps it has.
-    Unknown,
-}
-
-impl From<ApiError> for NotMade {
-    fn from(error: ApiError) -> Self {
-        Self::Refused(error)
-    }
-}
-
-impl From<NotMade> for ApiError {
-    fn from(reason: NotMade) -> Self {
-        match reason {
-            NotMade::Refused(error) => error,
-            NotMade::NotLeader(_) => Self::unavailable(),
-            NotMade::Unknown => Self::internal(),
-        }
-    }
-}
 
 /// Has the catalog change tables, wherever it is led.
 ///
@@ -113,7 +86,7 @@ async fn change_at(
     let remaining = deadline.saturating_sub(here.now());
     let (operation, body) = (sent.operation, Bytes::copy_from_slice(sent.body));
     let request = ControlRequest { remaining, operation, body, requester };
-    match elsewhere::control(here, node, &request).await {
+    match remote::control(here, node, &request).await {
         Ok(ControlAnswer::Decided { index, reply }) => {
             // If that takes too long it is true all the same.
             has_catalog_up_to(here, index, deadline).await;
@@ -208,52 +181,6 @@ const fn depends_on_tables(request: &Request) -> bool {
     }
 }
 
-/// Waits until the catalog here has all that was decided anywhere when this was called; `false` if that
-/// cannot be said in time.
-pub async fn catch_up(here: &impl Environment, deadline: Duration) -> bool {
-    // A node that is alone has decided it.
-    if here.is_alone() {
-        return true;
-    }
-    let ask = |node| async move {
-        let remaining = deadline.saturating_sub(here.now());
-        let index = match node == here.id() {
-            true => committed(here, deadline).await,
-            false => elsewhere::committed(here, node, remaining).await,
-        };
-        index.map_or(LeaderAnswer::NotLeader(None), LeaderAnswer::Done)
-    };
-    match ask_leader(here, PartitionId::CATALOG, deadline, ask).await {
-        Some(index) => has_catalog_up_to(here, index, deadline).await,
-        None => false,
-    }
-}
-
-/// Whether this node leads the catalog, and has all that was decided.
-pub(crate) async fn leads_catalog(here: &impl Environment, deadline: Duration) -> bool {
-    match committed(here, deadline).await {
-        Some(index) => has_catalog_up_to(here, index, deadline).await,
-        None => false,
-    }
-}
-
-/// Waits until the catalog here has its log up to this index; `false` if it does not in time.
-pub async fn has_catalog_up_to(
-    here: &impl Environment,
-    index: LogIndex,
-    deadline: Duration,
-) -> bool {
-    loop {
-        if here.view(|picture| picture.index) >= index {
-            return true;
-        }
-        if here.now() >= deadline {
-            return false;
-        }
-        here.changed(RETRY_AFTER).await;
-    }
-}
-
 async fn create(here: &impl Environment, input: create_table::Input) -> Result<Reply, NotMade> {
     allow(here, Operation::CreateTable, input.table())?;
     if leader_of(here, PartitionId::CATALOG) == Some(here.id()) {
@@ -319,72 +246,7 @@ fn warn_of_policies(here: &impl Environment, table: &TableDescription) {
     let service = here.service();
     for warning in table.settings.policies.warnings(&table.name, &service.region, &service.account)
     {
-        here.note(Noted::PolicyWarning { table: table.name.clone(), warning });
-    }
-}
-
-/// Whether a table may be changed through the API.
-pub(crate) fn allow(
-    here: &impl Environment,
-    operation: Operation,
-    reference: &TableReference,
-) -> Result<(), ApiError> {
-    // The operation has its own error for a table elsewhere.
-    reference.local_name(here.service()).map_or(Ok(()), |name| here.may_change(operation, name))
-}
-
-/// Has the catalog decide `command`; returns the table that it is about, as it is now.
-///
-/// # Errors
-/// Why it did not.
-pub async fn decide(
-    here: &impl Environment,
-    command: Command,
-    refused: impl Fn(&Refusal) -> ApiError,
-) -> Result<Arc<TableDescription>, NotMade> {
-    match propose(here, command).await? {
-        Ok(
-            Outcome::Creating(table)
-            | Outcome::Updated(table)
-            | Outcome::Deleting(table)
-            | Outcome::Ready(table),
-        ) => Ok(table),
-        Ok(
-            Outcome::Destroyed { .. }
-            | Outcome::Node(_)
-            | Outcome::Replicas(_)
-            | Outcome::Backup(_)
-            | Outcome::Job(_)
-            | Outcome::Set,
-        ) => Err(ApiError::internal().into()),
-        Err(refusal) => Err(refused(&refusal).into()),
-    }
-}
-
-/// Has the catalog decide `command`, if it is led here.
-///
-/// # Errors
-/// If it did not.
-pub async fn propose(
-    here: &impl Environment,
-    command: Command,
-) -> Result<Result<Outcome, Refusal>, NotMade> {
-    let (answer, answered) = oneshot::channel();
-    let responder = Box::new(move |outcome| drop(answer.send(outcome)));
-    if !here.send(Event::Catalog(CatalogRequest { command, responder })) {
-        return Err(NotMade::NotLeader(None));
-    }
-    match answered.await {
-        Ok(CatalogAnswer::Done(decided)) => Ok(decided),
-        Ok(CatalogAnswer::NotDone(NotDone::Unknown)) | Err(_) => Err(NotMade::Unknown),
-        Ok(CatalogAnswer::NotDone(NotDone::NotLeader(leader))) => Err(NotMade::NotLeader(leader)),
-        Ok(CatalogAnswer::NotDone(
-            NotDone::Stale
-            | NotDone::PrefetchTooOld
-            | NotDone::NotHere
-            | NotDone::Busy
-            | NotDone::Throttled,
-        )) => Err(NotMade::NotLeader(None)),
+        here.note(Observation::PolicyWarning { table: table.name.clone(), warning });
     }
 }
 
@@ -415,12 +277,4 @@ fn list(here: &impl Environment, input: &list_tables::Input) -> Reply {
         let after = picture.catalog.tables_after(input.start());
         Reply::ListTables(input.reply(after.map(|table| table.name.as_str())))
     })
-}
-
-pub(crate) fn described(
-    here: &impl Environment,
-    table: Arc<TableDescription>,
-    held: TableStatistics,
-) -> DescribedTable {
-    DescribedTable::new(table, held, here.service(), here.wall())
 }

@@ -23,8 +23,8 @@ use stator_operation::transfer::{self, Occasion, Start};
 use stator_protocol::ApiError;
 
 use crate::archive::StoreError;
-use crate::tables::{self, NotMade};
-use crate::{DEADLINE, Environment, Noted, leader_of};
+use crate::base::catalog::{self, NotMade};
+use crate::{DEADLINE, Environment, Observation, leader_of};
 
 mod bad_rows;
 mod completeness;
@@ -65,7 +65,7 @@ pub(crate) async fn start(
         partitions: here.first_partitions(),
         shortest_period: here.settings().shortest_export,
     };
-    match tables::propose(here, start.validate(here.service(), occasion)?).await? {
+    match catalog::propose(here, start.validate(here.service(), occasion)?).await? {
         Ok(Outcome::Job(job)) => Ok(transfer::described(&job, here.service())),
         Ok(_) => Err(ApiError::internal().into()),
         Err(refusal) => Err(start.refused(&refusal).into()),
@@ -147,13 +147,13 @@ async fn expire(here: &impl Environment) {
     let is_due = |job: &Arc<Job>| job.expires().is_some_and(|at| at <= here.wall());
     if here.view(|picture| picture.catalog.jobs().any(is_due)) {
         // Other nodes are refused. The leader looks again.
-        let _ = tables::propose(here, Command::Job(JobCommand::Expire)).await;
+        let _ = catalog::propose(here, Command::Job(JobCommand::Expire)).await;
     }
 }
 
 /// Works on a job until it ends or is stopped, and returns how many parts are done. If it `is_last`, a problem ends the job.
 async fn attempt(here: &impl Environment, id: JobId, is_last: bool) -> (JobId, u32) {
-    let is_current = tables::catch_up(here, here.now() + DEADLINE).await;
+    let is_current = catalog::catch_up(here, here.now() + DEADLINE).await;
     let job = here.view(|picture| picture.catalog.job(id).cloned());
     let Some(job) = job.filter(|job| is_current && job.end.is_none()) else { return (id, 0) };
     let mut noted = Noting { id, progress: job.progress.clone() };
@@ -168,7 +168,10 @@ async fn attempt(here: &impl Environment, id: JobId, is_last: bool) -> (JobId, u
             Some(Ending::failed("InternalServerError", format!("No progress for a day: {problem}")))
         }
         Err(Stop::Problem(problem)) => {
-            here.note(Noted::JobWaits { arn: transfer::job_arn(&job, here.service()), problem });
+            here.note(Observation::JobWaits {
+                arn: transfer::job_arn(&job, here.service()),
+                problem,
+            });
             None
         }
     };
@@ -206,7 +209,7 @@ impl Noting {
     }
 
     async fn note(&mut self, here: &impl Environment, command: JobCommand) -> Result<(), Stop> {
-        let Ok(Ok(Outcome::Job(job))) = tables::propose(here, Command::Job(command)).await else {
+        let Ok(Ok(Outcome::Job(job))) = catalog::propose(here, Command::Job(command)).await else {
             return Err(Stop::Later);
         };
         self.progress = job.progress.clone();

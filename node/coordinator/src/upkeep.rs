@@ -16,8 +16,8 @@ use stator_replica::{
 };
 
 use self::backlog::Backlog;
-use crate::archive::agreed;
-use crate::{Environment, Noted, replica};
+use crate::base::agreed;
+use crate::{Environment, Observation, replica};
 
 /// How often partitions are looked at that have more to do than is done at one time.
 const GO_ON_AFTER: Duration = Duration::from_millis(100);
@@ -149,7 +149,7 @@ async fn take_step(
     let until = Timestamp::ZERO.after(UnixMillis(at.0.saturating_sub(kept_millis(here))));
     let outdated = outdated(engine, handle, table, (until, at), most);
     if matches!(outdated, Ok(Some(_))) {
-        here.note(Noted::ChangesOutdated(until));
+        here.note(Observation::ChangesOutdated(until));
     }
     let many = settings.many_records.min(most);
     let steps = [
@@ -175,7 +175,7 @@ fn rebuild_indexes(here: &impl Environment, handle: &ReplicaHandle, table: &Tabl
     let wanted = here.readable(handle.partition(), UNREADABLE, wanted);
     for index in wanted.into_iter().flatten() {
         let partition = handle.partition();
-        here.note(Noted::IndexRebuilt { partition, table: table.name.clone() });
+        here.note(Observation::IndexRebuilt { partition, table: table.name.clone() });
         here.send(Event::RebuildIndex { partition, index });
     }
 }

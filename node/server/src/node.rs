@@ -34,10 +34,9 @@ use std::time::Duration;
 
 use stator_archive::Scratch;
 use stator_catalog::Catalog;
-use stator_coordinator::archive::ArchiveSettings;
-use stator_coordinator::regions::RegionSettings;
-use stator_coordinator::transactions::TransactionSettings;
-use stator_coordinator::{Intervals, Settings, Shared, leader_of};
+use stator_coordinator::{
+    ArchiveSettings, Intervals, RegionSettings, Settings, Shared, TransactionSettings, leader_of,
+};
 use stator_model::{NodeId, PartitionId, ReplicaId, STREAM_KEPT_MILLIS, StartNumber};
 use stator_operation::transfer::SHORTEST_PERIOD;
 use stator_operation::{ServiceInfo, TableReference};

@@ -32,7 +32,7 @@ use std::time::Duration;
 
 use stator_admin::DeclaredTable;
 use stator_admin::api::{self, Throughput};
-use stator_coordinator::operators::{Order, operate};
+use stator_coordinator::admin::{Order, operate};
 use stator_operation::ServiceInfo;
 use tracing::subscriber::set_global_default;
 use tracing_log::LogTracer;

@@ -14,7 +14,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::select;
 use stator_archive::{Bucket, BucketError, Scratch};
-use stator_coordinator::{Calls, Environment, Lost, Noted, Question, Settings, Shared, within};
+use stator_coordinator::{Calls, Environment, Lost, Observation, Rpc, Settings, Shared, within};
 use stator_model::{
     DEFAULT_STORE, NodeId, ObjectStore, PartitionId, RemoteCluster, StartNumber, TableId,
     Timestamp, UnixMillis,
@@ -39,7 +39,7 @@ pub struct Outgoing {
     /// The number under which the answer is waited for.
     pub call: u64,
     /// What is wanted.
-    pub question: Question,
+    pub question: Rpc,
     /// The request.
     pub bytes: Bytes,
 }
@@ -344,7 +344,7 @@ impl Environment for Surroundings {
     async fn ask(
         &self,
         to: NodeId,
-        question: Question,
+        question: Rpc,
         bytes: Bytes,
         remaining: Duration,
     ) -> Result<Bytes, Lost> {
@@ -353,7 +353,7 @@ impl Environment for Surroundings {
         let asked = Outgoing { to, call: call.number(), question, bytes };
         {
             let mut inner = self.lock();
-            inner.traces.about.begun |= matches!(question, Question::Write | Question::Control);
+            inner.traces.about.begun |= matches!(question, Rpc::Write | Rpc::Control);
             inner.traces.calls.push(asked);
         }
         within(self, remaining, call.answer()).await.unwrap_or(Err(Lost::Unanswered))
@@ -396,39 +396,39 @@ impl Environment for Surroundings {
         Ok(())
     }
 
-    fn note(&self, what: Noted) {
+    fn note(&self, what: Observation) {
         let mut inner = self.lock();
         match what {
-            Noted::ReadAtFollower => inner.traces.about.followed = true,
-            Noted::Misunderstood { from, what, error } => {
+            Observation::ReadAtFollower => inner.traces.about.followed = true,
+            Observation::Misunderstood { from, what, error } => {
                 inner.traces.strange = Some(format!("{what} of {from} is not understood: {error}"));
             }
             // The bucket of the simulator loses nothing.
-            Noted::BackupDamaged { .. } => inner.traces.strange = Some(format!("{what:?}")),
-            Noted::Expired => inner.traces.about.expired += 1,
-            Noted::AttemptCancelled => inner.traces.about.abandoned += 1,
-            Noted::ChangesOutdated(until) => inner.traces.outdated = Some(until),
-            Noted::ArchiveGap { table, to, .. } => {
+            Observation::BackupDamaged { .. } => inner.traces.strange = Some(format!("{what:?}")),
+            Observation::Expired => inner.traces.about.expired += 1,
+            Observation::AttemptCancelled => inner.traces.about.abandoned += 1,
+            Observation::ChangesOutdated(until) => inner.traces.outdated = Some(until),
+            Observation::ArchiveGap { table, to, .. } => {
                 inner.traces.statements.push(Statement::Gap(table, to));
             }
-            Noted::ArchiveFailed { .. }
-            | Noted::ArchiveDamaged { .. }
-            | Noted::HousekeepingFailed { .. }
-            | Noted::RestoreFailed { .. } => {
+            Observation::ArchiveFailed { .. }
+            | Observation::ArchiveDamaged { .. }
+            | Observation::HousekeepingFailed { .. }
+            | Observation::RestoreFailed { .. } => {
                 inner.traces.statements.push(Statement::Problem(format!("{what:?}")));
             }
-            Noted::IndexFed(_)
-            | Noted::Conflict
-            | Noted::WriteInDoubt { .. }
-            | Noted::Shipped(..)
-            | Noted::MemberMoved { .. }
-            | Noted::RegionTrouble { .. }
-            | Noted::JobWaits { .. }
-            | Noted::JobDenied { .. }
-            | Noted::PolicyWarning { .. }
-            | Noted::Split { .. }
-            | Noted::IndexRebuilt { .. }
-            | Noted::TableFollows { .. } => {}
+            Observation::IndexFed(_)
+            | Observation::Conflict
+            | Observation::WriteInDoubt { .. }
+            | Observation::Shipped(..)
+            | Observation::MemberMoved { .. }
+            | Observation::RegionTrouble { .. }
+            | Observation::JobWaits { .. }
+            | Observation::JobDenied { .. }
+            | Observation::PolicyWarning { .. }
+            | Observation::Split { .. }
+            | Observation::IndexRebuilt { .. }
+            | Observation::TableFollows { .. } => {}
         }
     }
 }

@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use stator_admin::api::Command;
+use stator_coordinator::admin::{self, Order};
 use stator_coordinator::archive::{self, Work};
 use stator_coordinator::items::Sent;
-use stator_coordinator::operators::{self, Order};
 use stator_coordinator::transactions::Finishing;
 use stator_coordinator::{
-    Environment as _, Question, expiry, held, indexes, items, loads, regions, serve, splits,
-    tables, throughput, transactions, upkeep,
+    Environment as _, Rpc, expiry, held, indexes, items, loads, regions, serve, splits, tables,
+    throughput, transactions, upkeep,
 };
 use stator_model::{Expiry, NodeId, PartitionId, TableId};
 use stator_operation::feed::Feed;
@@ -115,37 +115,37 @@ impl Job {
         here: Arc<Surroundings>,
         from: NodeId,
         caller: Caller,
-        (question, bytes): (Question, Bytes),
+        (question, bytes): (Rpc, Bytes),
     ) -> Self {
         Self { caller, task: Task::new(serve(here, from, question, bytes)) }
     }
 }
 
-async fn serve(here: Arc<Surroundings>, from: NodeId, question: Question, bytes: Bytes) -> Bytes {
+async fn serve(here: Arc<Surroundings>, from: NodeId, question: Rpc, bytes: Bytes) -> Bytes {
     let here = &*here;
     match question {
-        Question::Write => match serve::command(here, from, bytes) {
+        Rpc::Write => match serve::command(here, from, bytes) {
             Ok((command, remaining)) => {
                 serve::write(here, command, here.now() + remaining).await.encode()
             }
             Err(answer) => answer.encode(),
         },
-        Question::Read => match serve::part(here, from, bytes) {
+        Rpc::Read => match serve::part(here, from, bytes) {
             Ok((part, remaining)) => serve::read(here, part, here.now() + remaining).await.encode(),
             Err(answer) => answer.encode(),
         },
-        Question::Control => serve::control(here, from, bytes).await.encode(),
-        Question::Catalog => serve::catalog(here).await,
-        Question::Units => throughput::answer(here, from, &bytes),
-        Question::Archive => archive::answer(here, &bytes).await,
-        Question::Regions => regions::answer_node(here, from, bytes).await,
-        Question::Transactions => transactions::answer(here, &bytes).await,
-        Question::Held => held::answer(here, &bytes),
-        Question::Loads => loads::answer(here, &bytes),
-        Question::Feed => serve::feed(here, from, bytes).await.encode(),
-        Question::Operate => operators::serve(here, from, bytes).await.encode(),
+        Rpc::Control => serve::control(here, from, bytes).await.encode(),
+        Rpc::Catalog => serve::catalog(here).await,
+        Rpc::Units => throughput::answer(here, from, &bytes),
+        Rpc::Archive => archive::answer(here, &bytes).await,
+        Rpc::Regions => regions::answer_node(here, from, bytes).await,
+        Rpc::Transactions => transactions::answer(here, &bytes).await,
+        Rpc::Held => held::answer(here, &bytes),
+        Rpc::Loads => loads::answer(here, &bytes),
+        Rpc::Feed => serve::feed(here, from, bytes).await.encode(),
+        Rpc::Operate => admin::serve(here, from, bytes).await.encode(),
         // Nodes join in another way (see `forming`), and do not announce their end.
-        Question::Register | Question::Leave => Bytes::new(),
+        Rpc::Register | Rpc::Leave => Bytes::new(),
     }
 }
 
@@ -278,7 +278,7 @@ impl OwnTask {
     pub fn operator(here: Arc<Surroundings>, command: Command) -> Self {
         let operate = async move {
             // A refusal is as good as any answer: the operator may have seen what is no more.
-            let _ = operators::operate(&*here, &Order::Command(command)).await;
+            let _ = admin::operate(&*here, &Order::Command(command)).await;
             false
         };
         Self::new(Purpose::Operator, operate)

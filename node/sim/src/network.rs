@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use stator_coordinator::Question;
+use stator_coordinator::Rpc;
 use stator_model::NodeId;
 
 use crate::plan::Weather;
@@ -31,7 +31,7 @@ pub enum Payload {
     /// What the core says to its peers.
     Raft(Bytes),
     /// Work for another node.
-    Request(Caller, Question, Bytes),
+    Request(Caller, Rpc, Bytes),
     /// Its answer.
     Answer(Caller, Bytes),
     /// The stream ended: there will be no answer.
@@ -131,7 +131,7 @@ impl Network {
 
     /// Whether a command on an item is on its way.
     pub fn has_writes(&self) -> bool {
-        self.messages.iter().any(|it| matches!(it.payload, Payload::Request(_, Question::Write, _)))
+        self.messages.iter().any(|it| matches!(it.payload, Payload::Request(_, Rpc::Write, _)))
     }
 
     /// Whether nothing passes from one place to the other.

@@ -3,10 +3,9 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use stator_coordinator::archive::ArchiveSettings;
-use stator_coordinator::regions::RegionSettings;
-use stator_coordinator::transactions::TransactionSettings;
-use stator_coordinator::{Intervals, Settings};
+use stator_coordinator::{
+    ArchiveSettings, Intervals, RegionSettings, Settings, TransactionSettings,
+};
 use stator_replica::STALENESS;
 
 use crate::plan::Plan;

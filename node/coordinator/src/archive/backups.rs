@@ -19,9 +19,10 @@ use stator_model::{
 
 use super::packs::size;
 use super::status::{Ask, ask_all, ask_until};
-use super::{Backoff, Store, StoreError, agreed, leads, store};
-use crate::tables::{NotMade, propose};
-use crate::{Environment, Noted};
+use super::{Store, StoreError, store};
+use crate::base::catalog::{NotMade, propose};
+use crate::base::{Backoff, agreed, leads};
+use crate::{Environment, Observation};
 
 /// How long the partitions are waited for at one time.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -126,7 +127,7 @@ pub(super) async fn complete(here: &impl Environment, id: BackupId) {
                 if let Delay::Failing(why) | Delay::NoStore(why) = delay {
                     let (table, is_first) =
                         (backup.table.name.clone(), std::mem::take(&mut is_first));
-                    here.note(Noted::ArchiveFailed { table, why, is_first });
+                    here.note(Observation::ArchiveFailed { table, why, is_first });
                 }
                 backoff.wait(here).await;
                 continue;

@@ -16,8 +16,10 @@ use stator_replica::archive::{BaseNote, Progress, Source};
 
 use super::packs::{Led, failed, look, note};
 use super::state::Upload;
-use super::{Backoff, Store, agreed, store};
-use crate::{Environment, Noted, within};
+use super::{Store, store};
+use crate::archive::Archives;
+use crate::base::{Backoff, agreed};
+use crate::{Environment, Observation, within};
 
 /// A base serves so long at most.
 const OLDEST_MILLIS: u64 = 30 * DAY_MILLIS;
@@ -77,7 +79,7 @@ async fn renew_if_due(
         let (verifier, end) = (store.archive.verifier(), Until::At(progress.until));
         match verifier.verify_instant(&archived, &handle.range(), end).await {
             Err(lack @ Error::Unrestorable { .. }) => {
-                here.note(Noted::ArchiveDamaged {
+                here.note(Observation::ArchiveDamaged {
                     table: table.name.clone(),
                     why: lack.to_string(),
                 });
@@ -85,7 +87,7 @@ async fn renew_if_due(
             found => return found.map(|()| *checked = doubts),
         }
     }
-    let _turn = here.shared().archives.base.acquire().await;
+    let _turn = here.shared().state::<Archives>().base.acquire().await;
     if upload_base(here, upload, partition, &archived, progress).await? {
         *checked = doubts;
     }

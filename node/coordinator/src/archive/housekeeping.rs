@@ -10,9 +10,10 @@ use stator_model::{
     Backup, BackupKind, BackupState, DEFAULT_STORE, ObjectStore, PartitionId, TableId, UnixMillis,
 };
 
-use super::{Store, agreed, leads, losses, store, stores};
-use crate::tables::{catch_up, propose};
-use crate::{DEADLINE, Environment, Noted};
+use super::{Store, losses, store, stores};
+use crate::base::catalog::{catch_up, propose};
+use crate::base::{agreed, leads};
+use crate::{DEADLINE, Environment, Observation};
 
 /// How often it is looked whether a store has new keys.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
@@ -94,7 +95,7 @@ async fn keep_store(here: &impl Environment, store: &Store) -> Result<(), Error>
             "object store {other:?} has written to the same place, so nothing is deleted there: give each store its own prefix, then \
              delete object {cluster}/stores/{other}"
         );
-        here.note(Noted::HousekeepingFailed { about: store.declared.name.clone(), why });
+        here.note(Observation::HousekeepingFailed { about: store.declared.name.clone(), why });
         return Ok(());
     }
     report(here, &store.declared.name, archive.rotate_keys().await);
@@ -174,6 +175,9 @@ pub fn needs(catalog: &Catalog, store: &str, table: TableId, now: UnixMillis) ->
 /// Notes a failure that is about a table or a store.
 fn report(here: &impl Environment, about: &str, outcome: Result<(), Error>) {
     if let Err(error) = outcome {
-        here.note(Noted::HousekeepingFailed { about: about.to_owned(), why: error.to_string() });
+        here.note(Observation::HousekeepingFailed {
+            about: about.to_owned(),
+            why: error.to_string(),
+        });
     }
 }

@@ -10,8 +10,9 @@ use stator_catalog::{Catalog, FeatureLevel};
 use stator_model::{ClusterId, DEFAULT_STORE, LogIndex, PartitionId, TableStatus};
 use stator_replica::Published;
 
-use super::{Store, leads, store};
-use crate::{Environment, Noted};
+use super::{Store, store};
+use crate::base::leads;
+use crate::{Environment, Observation};
 
 const VERSION: u8 = 1;
 /// How often the catalog is compared with what was stored.
@@ -56,7 +57,7 @@ pub(super) async fn run(here: &impl Environment) {
                 let outcome = put(here, &store, index, inventory).await;
                 if let Some(error) = outcome.as_ref().err().filter(|_| !is_failing) {
                     let (about, why) = (DEFAULT_STORE.to_owned(), error.to_string());
-                    here.note(Noted::HousekeepingFailed { about, why });
+                    here.note(Observation::HousekeepingFailed { about, why });
                 }
                 is_failing = outcome.is_err();
                 stored = current.filter(|_| !is_failing);

@@ -6,10 +6,10 @@ use stator_operation::ItemCommand;
 use stator_operation::put_item::PutItem;
 use stator_protocol::{ApiError, ErrorCode};
 
-use super::Backoff;
 use super::question::{self, Asked, Unanswered};
-use crate::items::write;
-use crate::{Environment, indexes, replica};
+use crate::base::route::write;
+use crate::base::{Backoff, feeds};
+use crate::{Environment, replica};
 
 /// Puts that are under way at one time.
 const AT_ONCE: usize = 512;
@@ -115,7 +115,7 @@ pub(super) fn answer(here: &impl Environment, ask: &Indexed) -> Partitions {
     });
     let Some((table, partitions)) = found else { return Partitions::default() };
     let is_fed = |id: &PartitionId| {
-        replica(here, *id).is_some_and(|handle| indexes::has_fed_all(here, &handle, &table))
+        replica(here, *id).is_some_and(|handle| feeds::has_fed_all(here, &handle, &table))
     };
     Partitions { ids: partitions.into_iter().filter(is_fed).map(PartitionId::get).collect() }
 }

@@ -12,8 +12,8 @@ use stator_model::{ArchivedTable, Backup, BackupId};
 
 use super::status::{Ask, ask_all};
 use super::{Store, promised_tables, promises};
-use crate::tables::propose;
-use crate::{Environment, Noted};
+use crate::base::catalog::propose;
+use crate::{Environment, Observation};
 
 /// Returns whether it has found a new loss, which may be repaired soon.
 pub(super) async fn look(here: &impl Environment, store: &Store) -> Result<bool, Error> {
@@ -25,7 +25,10 @@ pub(super) async fn look(here: &impl Environment, store: &Store) -> Result<bool,
             Ok(verdict) => verdict,
             Err(error @ Error::Store(_)) => return Err(error),
             Err(error) => {
-                here.note(Noted::HousekeepingFailed { about: table.name, why: error.to_string() });
+                here.note(Observation::HousekeepingFailed {
+                    about: table.name,
+                    why: error.to_string(),
+                });
                 continue;
             }
         };
@@ -61,7 +64,7 @@ async fn note_backup(
     }
     let damage = loss.map(Error::to_string);
     if let Some(why) = damage.clone() {
-        here.note(Noted::BackupDamaged { table: backup.table.name.clone(), id, why });
+        here.note(Observation::BackupDamaged { table: backup.table.name.clone(), id, why });
     }
     // If it is refused, the next check tries again.
     let noted = propose(here, Command::Archive(ArchiveCommand::NoteDamage(id, damage))).await;

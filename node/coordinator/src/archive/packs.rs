@@ -20,9 +20,10 @@ use stator_replica::archive::{Progress, Sections, Source};
 use stator_replica::{Event, ReplicaHandle, Upkeep};
 
 use super::state::Upload;
-use super::{Backoff, Store, agreed, sharing, store};
-use crate::follower::until_applied;
-use crate::{Environment, Noted, held, within};
+use super::{Store, sharing, store};
+use crate::base::consumer::until_applied;
+use crate::base::{Backoff, agreed};
+use crate::{Environment, Observation, held, within};
 
 /// How often a note is sent before the next round takes over.
 const ATTEMPTS: usize = 5;
@@ -119,7 +120,7 @@ pub(super) fn failed(
     why: String,
 ) {
     let is_first = failure.is_none();
-    here.note(Noted::ArchiveFailed { table: table.name.clone(), why: why.clone(), is_first });
+    here.note(Observation::ArchiveFailed { table: table.name.clone(), why: why.clone(), is_first });
     *failure = Some((failure.as_ref().map_or_else(|| agreed(here), |(since, _)| *since), why));
 }
 
@@ -244,7 +245,7 @@ async fn note_progress(
         after.gap.filter(|_| is_noted && before.is_some_and(|it| it.opened != after.opened))
     {
         let (table, to) = (partition.0.name.clone(), after.opened.millis());
-        here.note(Noted::ArchiveGap { table, from: from.millis(), to });
+        here.note(Observation::ArchiveGap { table, from: from.millis(), to });
     }
     is_noted
 }

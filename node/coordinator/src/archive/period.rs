@@ -9,9 +9,9 @@ use stator_model::{
     Until,
 };
 
-use super::agreed;
 use super::status::{Ask, ask_until};
 use crate::Environment;
+use crate::base::agreed;
 
 /// How long the partitions are waited for at one time.
 const PATIENCE: Duration = Duration::from_secs(5);

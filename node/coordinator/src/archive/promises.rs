@@ -6,9 +6,9 @@ use stator_archive::{Promises, Span};
 use stator_catalog::Catalog;
 use stator_model::{ArchivedTable, Backup, BackupState, DEFAULT_STORE, Timestamp, Until};
 
-use super::agreed;
 use super::status::{Ask, ask_all};
 use crate::Environment;
+use crate::base::agreed;
 
 /// The tables of which a store should have something, in order of their names, and then of their ids.
 pub(crate) fn promised_tables(catalog: &Catalog, store: &str) -> Vec<ArchivedTable> {

@@ -9,7 +9,7 @@ use prost::Message;
 use stator_model::NodeId;
 
 use super::{load, probe, status};
-use crate::{Environment, Question};
+use crate::{Environment, Rpc};
 
 /// How long another node may take to answer.
 pub(super) const PATIENCE: Duration = Duration::from_secs(1);
@@ -36,7 +36,7 @@ pub(super) async fn ask<Q: Asked>(
     node: NodeId,
     question: &Q,
 ) -> Result<Q::Answer, Unanswered> {
-    let answer = here.ask(node, Question::Archive, seal(Q::KIND, question), PATIENCE).await;
+    let answer = here.ask(node, Rpc::Archive, seal(Q::KIND, question), PATIENCE).await;
     open(Q::KIND, &answer.map_err(|_| Unanswered::Lost)?).ok_or(Unanswered::Unknown)
 }
 

@@ -12,30 +12,11 @@ use stator_replica::archive::{note_restored, restored_until};
 use stator_replica::{Event, ReplicaHandle};
 
 use super::status::{Ask, ask_all};
-use super::{Backoff, load, store};
-use crate::operators::{Order, operate};
-use crate::{Environment, Noted, indexes};
-
-/// What the leader of a partition reports to the catalog.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub enum Report {
-    /// The partition with this id has all its items.
-    Restored(u64),
-    /// Why the restore into the table with this id does not go on; `None`: it does again.
-    Problem([u8; 16], Option<String>),
-}
-
-impl Report {
-    pub(crate) fn command(&self) -> Command {
-        Command::Archive(match self {
-            Self::Restored(partition) => ArchiveCommand::Restored(PartitionId::new(*partition)),
-            Self::Problem(table, why) => {
-                ArchiveCommand::RestoreProblem(TableId::from_bytes(*table), why.clone())
-            }
-        })
-    }
-}
+use super::{load, store};
+use crate::archive::Archives;
+use crate::base::orders::{NodeOrder, Report};
+use crate::base::{Backoff, feeds};
+use crate::{Environment, Observation};
 
 /// The replica and its table, while this node has to fill it.
 fn to_fill(
@@ -57,7 +38,7 @@ pub(super) async fn run(here: &impl Environment, partition: PartitionId) {
                 Ok(is_done) => is_filled = is_done,
                 Err(why) => {
                     let is_first = reported.is_none();
-                    here.note(Noted::RestoreFailed {
+                    here.note(Observation::RestoreFailed {
                         table: table.name.clone(),
                         why: why.clone(),
                         is_first,
@@ -73,7 +54,7 @@ pub(super) async fn run(here: &impl Environment, partition: PartitionId) {
                 }
             }
         }
-        if is_filled && indexes::has_fed_all(here, &handle, &table) {
+        if is_filled && feeds::has_fed_all(here, &handle, &table) {
             here.send(Event::Upkeep(note_restored(&handle, table.version, None)));
             if report(here, Report::Restored(partition.get())).await
                 && to_fill(here, partition).is_none()
@@ -91,7 +72,7 @@ fn is_alike(one: &str, other: &str) -> bool {
 }
 
 async fn report(here: &impl Environment, report: Report) -> bool {
-    operate(here, &Order::Archive(report)).await.is_ok()
+    NodeOrder::Archive(report).send(here).await
 }
 
 /// Whether the leaders of the source are still uploading what the restore needs, and nothing fails. Has them hurry.
@@ -115,7 +96,7 @@ async fn fill(
     let (partition, Some(restore)) = (handle.partition(), table.restore()) else {
         return Ok(false);
     };
-    let _turn = here.shared().archives.restores.acquire().await;
+    let _turn = here.shared().state::<Archives>().restores.acquire().await;
     let from =
         here.readable(partition, "a restore cannot be read", restored_until(here.engine(), handle));
     let Some(from) = from.filter(|_| to_fill(here, partition).is_some()) else { return Ok(false) };

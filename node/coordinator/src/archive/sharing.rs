@@ -13,8 +13,9 @@ use stator_replica::Published;
 use tokio::sync::OnceCell;
 
 use super::state::lock;
-use super::{Store, agreed, leads, store};
+use super::{Store, store};
 use crate::Environment;
+use crate::base::{agreed, leads};
 
 /// A batch is open for this part of the time between two rounds, and for so long at most.
 const OPEN_FOR: (u32, Duration) = (5, Duration::from_millis(500));

@@ -14,7 +14,8 @@ use stator_model::{
 
 use super::packs::size;
 use super::status::{Ask, Status, Window, ask_until};
-use super::{Store, StoreError, agreed, store};
+use super::{Store, StoreError, store};
+use crate::base::agreed;
 use crate::{Environment, within};
 
 mod last_backup;

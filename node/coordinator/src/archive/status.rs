@@ -11,11 +11,12 @@ use stator_model::{KeyRange, NodeId, TableDescription, TableId, Timestamp, UnixM
 use stator_replica::ReplicaHandle;
 use stator_replica::archive::Source;
 
-use super::agreed;
 use super::packs::{Led, look};
 use super::question::{self, Asked, PATIENCE};
 use crate::Environment;
-use crate::transactions::settle;
+use crate::archive::Archives;
+use crate::base::attempts::settle;
+use crate::base::{Backoff, agreed};
 
 /// How long [`window`] waits for all leaders, and for the latest changes.
 const WINDOW_TIME: Duration = Duration::from_secs(2);
@@ -182,14 +183,13 @@ pub(super) async fn ask_until(
     deadline: Duration,
     is_enough: impl Fn(&Status) -> bool,
 ) -> Status {
-    let mut pause = AGAIN_AFTER.0;
+    let mut backoff = Backoff::between(AGAIN_AFTER.0, AGAIN_AFTER.1);
     loop {
-        let status = ask_all(here, ask).await;
+        let (status, pause) = (ask_all(here, ask).await, backoff.next_pause());
         if is_enough(&status) || here.now() + pause >= deadline {
             return status;
         }
         here.sleep(pause).await;
-        pause = (pause * 2).min(AGAIN_AFTER.1);
     }
 }
 
@@ -226,7 +226,7 @@ pub(super) async fn answer(here: &impl Environment, ask: &Ask) -> Answer {
         led.partitions.iter().zip(here.all(proofs).await).filter(|(_, is_proven)| *is_proven);
     let partitions = proven.filter_map(|(handle, _)| partition(here, &led.table, handle)).collect();
     let mut answer = Answer { partitions, ..Answer::default() };
-    if let Some(upload) = here.shared().archives.upload(led.table.id) {
+    if let Some(upload) = here.shared().state::<Archives>().upload(led.table.id) {
         let is_short = answer.partitions.iter().any(|it| it.until < ask.wanted);
         if is_short || answer.partitions.len() < led.partitions.len() || ask.doubted {
             if let Some(gap) = ask.gap() {

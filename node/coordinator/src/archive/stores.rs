@@ -11,7 +11,8 @@ use tokio::sync::Mutex;
 
 use super::sharing::Batches;
 use super::state::lock;
-use crate::{Environment, Noted};
+use crate::archive::Archives;
+use crate::{Environment, Observation};
 
 /// How often a node makes sure that no other writes under its ids.
 const CLAIM_EVERY: Duration = Duration::from_secs(60);
@@ -63,7 +64,7 @@ pub fn store(here: &impl Environment, name: &str) -> Result<Arc<Store>, StoreErr
     let (declared, cluster) = here
         .view(|picture| (picture.catalog.object_store(name).cloned(), picture.catalog.cluster()));
     let declared = declared.or_else(|| here.own_store().filter(|_| name == DEFAULT_STORE));
-    let mut open = lock(&here.shared().archives.stores);
+    let mut open = lock(&here.shared().state::<Archives>().stores);
     let Some((declared, cluster)) = declared.zip(cluster) else {
         open.remove(name);
         return Err(StoreError::Unknown(name.to_owned()));
@@ -95,7 +96,7 @@ pub(super) async fn keep_keys(here: &impl Environment) {
             let Ok(store) = store(here, &declared.name) else { continue };
             if let Err(error) = store.archive.keep_key().await {
                 let (about, why) = (store.declared.name.clone(), error.to_string());
-                here.note(Noted::HousekeepingFailed { about, why });
+                here.note(Observation::HousekeepingFailed { about, why });
             }
         }
     }
@@ -175,7 +176,7 @@ impl Store {
         if is_first {
             self.archive.put_name(&self.declared.name).await?;
         }
-        let process = here.shared().archives.process.get_or_init(|| here.secret());
+        let process = here.shared().state::<Archives>().process.get_or_init(|| here.secret());
         self.archive.claim(here.id(), here.start(), process).await
     }
 

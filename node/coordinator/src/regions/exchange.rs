@@ -15,8 +15,8 @@ use stator_model::{
 
 use super::message::{Answer, Inquiry, open, seal};
 use super::{ANSWER_TIME, set_members, settings, stores_security};
-use crate::tables::{catch_up, leads_catalog, propose};
-use crate::{Environment, LeaderAnswer, Question, ask_leader};
+use crate::base::catalog::{catch_up, leads_catalog, propose};
+use crate::{Environment, LeaderAnswer, Rpc, ask_leader};
 
 const NO_LEADER: &str = "its catalog has no leader";
 
@@ -61,11 +61,9 @@ pub(super) async fn take(here: &impl Environment, region: &str, record: Bytes) -
         async move {
             let answer = match node == here.id() {
                 true => take_here(here, region, record).await,
-                false => here
-                    .ask(node, Question::Regions, inquiry, ANSWER_TIME)
-                    .await
-                    .ok()
-                    .and_then(open),
+                false => {
+                    here.ask(node, Rpc::Regions, inquiry, ANSWER_TIME).await.ok().and_then(open)
+                }
             };
             answer.map_or(LeaderAnswer::NotLeader(None), LeaderAnswer::Done)
         }

@@ -9,8 +9,8 @@ use stator_protocol::ApiError;
 
 use super::message::{Asked, Verdict};
 use super::{ANSWER_TIME, ask, check_removal};
-use crate::tables::{NotMade, leads_catalog, propose};
-use crate::{DEADLINE, Environment, Noted, leader_of};
+use crate::base::catalog::{NotMade, leads_catalog, propose};
+use crate::{DEADLINE, Environment, Observation, leader_of};
 
 /// How often a change for a client is made anew, because a round has changed the members meanwhile.
 const TRIES: usize = 5;
@@ -38,7 +38,7 @@ pub(crate) async fn set_members(
         return Err(NotMade::Unknown);
     };
     for (region, phase) in moved {
-        here.note(Noted::MemberMoved { table: table.name.clone(), region, phase });
+        here.note(Observation::MemberMoved { table: table.name.clone(), region, phase });
     }
     Ok(Ok(table))
 }

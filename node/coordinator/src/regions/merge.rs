@@ -10,8 +10,8 @@ use stator_operation::merge::Merge;
 
 use super::message::{Answer, Shipment, Verdict, Write};
 use crate::Environment;
-use crate::archive::agreed;
-use crate::items::write;
+use crate::base::agreed;
+use crate::base::route::write;
 
 /// Milliseconds by which a write may be ahead of the clock here. A partition goes beyond each stamp that it takes, so a later one waits.
 const AHEAD: u64 = 500;

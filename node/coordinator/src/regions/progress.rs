@@ -9,7 +9,8 @@ use stator_replica::{Event, Upkeep};
 
 use super::message::{AskProgress, Inquiry, Standing, Standings, open, seal};
 use super::state::Backlog;
-use crate::{Environment, Question};
+use crate::regions::Regions;
+use crate::{Environment, Rpc};
 
 /// How long another node may take to answer.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -72,7 +73,7 @@ pub(crate) async fn progress(
                 return Some(answer(here, ask));
             }
             let inquiry = seal(&Inquiry { progress: Some(ask.clone()), ..Inquiry::default() });
-            open(here.ask(node, Question::Regions, inquiry, PATIENCE).await.ok()?)
+            open(here.ask(node, Rpc::Regions, inquiry, PATIENCE).await.ok()?)
         });
     }
     let all: Vec<Standing> =
@@ -107,5 +108,5 @@ pub(super) fn answer(here: &impl Environment, ask: &AskProgress) -> Standings {
             }
         });
     }
-    Standings { all: here.shared().regions.standings(id) }
+    Standings { all: here.shared().state::<Regions>().standings(id) }
 }

@@ -22,9 +22,9 @@ use stator_operation::Operation;
 use super::message::{Asked, Verdict};
 use super::progress::Progress;
 use super::{ANSWER_TIME, ask, exchange, progress, set_members, settings, stores_security};
-use crate::archive::agreed;
-use crate::tables::propose;
-use crate::{Environment, Noted, replica};
+use crate::base::catalog::propose;
+use crate::base::{Backoff, agreed};
+use crate::{Environment, Observation, replica};
 
 /// The time between two rounds while something is under way, at first. It doubles up to the usual one.
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
@@ -56,15 +56,14 @@ pub(super) async fn run(here: &impl Environment, id: TableId) {
     let every = here.settings().regions;
     let (silent_since, horizon_due) = (BTreeMap::new(), here.now() + every.horizon_every);
     let mut rounds = Rounds { silent_since, horizon_due, target: None, is_last_target: false };
-    let mut pause = FIRST_PAUSE;
+    let mut backoff = Backoff::between(FIRST_PAUSE, every.exchange_every);
+    backoff.next_pause();
     while let Some(table) = current(here, id) {
         let after = rounds.make(here, &table).await;
-        pause = if after.as_ref() == Some(&table) {
-            (pause * 2).min(every.exchange_every)
-        } else {
-            FIRST_PAUSE
-        };
-        let until = here.now() + pause;
+        if after.as_ref() != Some(&table) {
+            backoff.reset();
+        }
+        let until = here.now() + backoff.next_pause();
         here.sleep(FIRST_PAUSE).await;
         while current(here, id).is_some_and(|table| Some(table) == after) && here.now() < until {
             here.changed(until.saturating_sub(here.now())).await;
@@ -337,5 +336,9 @@ async fn follow(
 fn trouble(here: &impl Environment, table: &TableDescription, id: RegionId, what: &str) {
     let member = table.replication.as_ref().and_then(|members| members.member(id));
     let region = member.map(|member| member.region.clone()).unwrap_or_default();
-    here.note(Noted::RegionTrouble { table: table.name.clone(), region, what: what.to_owned() });
+    here.note(Observation::RegionTrouble {
+        table: table.name.clone(),
+        region,
+        what: what.to_owned(),
+    });
 }

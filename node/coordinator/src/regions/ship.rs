@@ -18,9 +18,10 @@ use stator_replica::{Event, ReplicaHandle};
 use super::message::{Asked, Life, Shipment, Standing, Verdict, Write};
 use super::state::{Lane, Shown};
 use super::{ANSWER_TIME, ask};
-use crate::archive::agreed;
-use crate::follower::until_applied;
-use crate::{Environment, Noted, RETRY_AFTER, replica};
+use crate::base::consumer::until_applied;
+use crate::base::{Backoff, agreed};
+use crate::regions::Regions;
+use crate::{Environment, Observation, RETRY_AFTER, replica};
 
 /// Batches under way, at most.
 const UNDER_WAY: u32 = 4;
@@ -82,7 +83,7 @@ async fn ship(here: &impl Environment, handle: &ReplicaHandle, lane: Lane, from:
         end: Some(Default::default()),
         ..Standing::default()
     };
-    let (shown, unread) = (here.shared().regions.show(lane, standing), (0, from.until));
+    let (shown, unread) = (here.shared().state::<Regions>().show(lane, standing), (0, from.until));
     let mut it =
         Shipping { shown, read: from.clone(), taken: from, waiting: VecDeque::new(), unread };
     let mut under_way = FuturesOrdered::new();
@@ -197,13 +198,13 @@ async fn deliver(
     };
     let bytes: usize = writes.iter().map(|it| it.item.bytes().len()).sum();
     let limit = ANSWER_TIME + Duration::from_secs(bytes as u64 / SLOWEST);
-    let mut pause = PAUSES.0;
+    let mut backoff = Backoff::between(PAUSES.0, PAUSES.1);
     loop {
         let began = here.now();
         let answer = ask(here, region, Asked::Shipment(shipment.clone()), limit).await;
         let verdict = answer.as_ref().ok().and_then(|answer| answer.verdict.as_ref());
         let is_done = matches!(verdict, Some(Verdict::Done(_)));
-        here.shared().regions.change(lane, |it| {
+        here.shared().state::<Regions>().change(lane, |it| {
             it.is_clock_skewed = matches!(verdict, Some(Verdict::Ahead(_)));
             it.problem = (!is_done).then(|| {
                 answer.as_ref().map_or_else(String::clone, |answer| answer.problem(region))
@@ -211,11 +212,10 @@ async fn deliver(
         });
         if is_done {
             let waited = oldest.map(|at| agreed(here).0.saturating_sub(at.millis().0));
-            here.note(Noted::Shipped(writes.len(), waited.map(Duration::from_millis)));
+            here.note(Observation::Shipped(writes.len(), waited.map(Duration::from_millis)));
             return (position, Some(here.now() - began));
         }
-        here.sleep(pause).await;
-        pause = (pause * 2).min(PAUSES.1);
+        backoff.wait(here).await;
     }
 }
 

@@ -9,6 +9,7 @@ use stator_model::TableDescription;
 use stator_replica::{Event, ReplicaHandle, tombstones};
 
 use crate::Environment;
+use crate::regions::Regions;
 
 /// The time between two steps over one partition.
 const GO_ON_AFTER: Duration = Duration::from_millis(50);
@@ -25,7 +26,7 @@ pub(super) async fn run(here: &impl Environment) {
             let kept = sweep(here, &handle, &table).await;
             *counted.entry(table.id).or_default() += kept.unwrap_or(0);
         }
-        here.shared().regions.set_tombstones(counted);
+        here.shared().state::<Regions>().set_tombstones(counted);
         here.sleep(here.settings().regions.sweep_every).await;
     }
 }

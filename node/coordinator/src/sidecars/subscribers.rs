@@ -14,7 +14,7 @@ use stator_replica::watches::{Ended, Subscriber};
 use crate::{Environment, within};
 
 /// How long a watched answer is cached, as in DAX.
-pub(super) const WATCHED: Duration = Duration::from_secs(300);
+pub(crate) const WATCHED: Duration = Duration::from_secs(300);
 /// After this time no sidecar trusts a watch any more, even if its clock is slow. A stream without a newer one ends.
 const WATCH_KEPT: Duration = Duration::from_secs(420);
 /// How often old watches are dropped.
@@ -56,7 +56,7 @@ impl Subscribers {
     }
 
     /// The subscriber of this stream, if it is open, which is about to watch something in this table.
-    pub(super) fn reads(
+    pub(crate) fn reads(
         &self,
         id: SubscriberId,
         table: &Arc<TableDescription>,
@@ -90,7 +90,7 @@ impl Stream {
 impl<E: Environment> Subscription<E> {
     /// Opens a stream; `None` if there is one with this id.
     pub fn open(here: Arc<E>, id: SubscriberId) -> Option<Self> {
-        let all = &here.shared().subscribers;
+        let all = &here.shared().state::<Subscribers>();
         let number = all.opened.fetch_add(1, Ordering::Relaxed);
         let subscriber = Arc::new(Subscriber::new(number, Arc::clone(&all.watches)));
         let mut streams = all.lock();
@@ -122,7 +122,7 @@ impl<E: Environment> Subscription<E> {
     fn beat(&mut self, keeps_rights: bool) -> Option<Frame> {
         let now = self.here.now();
         self.next_beat = now + BEAT;
-        let mut streams = self.here.shared().subscribers.lock();
+        let mut streams = self.here.shared().state::<Subscribers>().lock();
         let stream = streams.get_mut(&self.id).filter(|it| now < it.last_watch + WATCH_KEPT)?;
         if keeps_rights && self.here.view(|picture| stream.has_same_policies(&picture.catalog)) {
             return Some(Frame::Beat);
@@ -136,7 +136,7 @@ impl<E: Environment> Subscription<E> {
 
 impl<E: Environment> Drop for Subscription<E> {
     fn drop(&mut self) {
-        self.here.shared().subscribers.lock().remove(&self.id);
+        self.here.shared().state::<Subscribers>().lock().remove(&self.id);
         self.subscriber.close();
     }
 }
@@ -145,7 +145,7 @@ impl<E: Environment> Drop for Subscription<E> {
 pub async fn drop_old_watches(here: &impl Environment) {
     loop {
         here.sleep(DROP_EVERY).await;
-        if here.shared().subscribers.watches() > 0 {
+        if here.shared().state::<Subscribers>().watches() > 0 {
             let time = here.now().saturating_sub(WATCH_KEPT);
             here.view(|picture| {
                 picture.replicas.values().for_each(|it| it.watches().drop_older(time))

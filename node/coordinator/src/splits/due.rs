@@ -15,8 +15,8 @@ use stator_catalog::{Catalog, PartitionDescription};
 use stator_model::{Access, PartitionId, TableDescription, ThroughputMode};
 use stator_replica::ReplicaHandle;
 
-use crate::operators::{Order, operate};
-use crate::{Environment, Noted, RETRY_AFTER, throughput};
+use crate::base::orders::NodeOrder;
+use crate::{Environment, Observation, RETRY_AFTER, SplitCause, throughput};
 
 /// The size above which a partition is split, unless its table names another.
 const PARTITION_BYTES: u64 = 10 << 30;
@@ -25,31 +25,6 @@ const PARTITIONS_A_NODE: usize = 1_000;
 
 /// Provisioned units give a table at most so many partitions before heat asks for them.
 const PARTITIONS_FOR_UNITS: usize = 64;
-
-/// Why a partition is split.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SplitCause {
-    /// It holds too much.
-    Size,
-    /// It is asked for too much.
-    Heat,
-    /// Its table is to have more partitions.
-    Count,
-}
-
-impl SplitCause {
-    /// All of them.
-    pub const ALL: [Self; 3] = [Self::Size, Self::Heat, Self::Count];
-
-    /// Its name in logs and metrics.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Size => "size",
-            Self::Heat => "heat",
-            Self::Count => "count",
-        }
-    }
-}
 
 /// What is remembered of a replica from one window to the next.
 #[derive(Default)]
@@ -120,8 +95,8 @@ async fn split_if_due(
         return None;
     };
     let split = Split { partition: Id(id), epoch: partition.epoch.get() };
-    operate(here, &Order::SplitAt(split, border.into())).await.ok()?;
-    here.note(Noted::Split { partition: id, table: table.name.clone(), cause });
+    NodeOrder::SplitAt(split, border.into()).send(here).await.then_some(())?;
+    here.note(Observation::Split { partition: id, table: table.name.clone(), cause });
     Some(())
 }
 

@@ -8,8 +8,8 @@ use stator_model::{Access, Exceeded, Location, PartitionId, TableId, ThroughputM
 use stator_operation::transaction::Admission;
 use stator_protocol::ApiError;
 
-use super::question::is_throttled;
 use crate::Environment;
+use crate::base::attempts::question::is_throttled;
 use crate::throughput::{Deposit, throttled};
 
 /// A transaction that may begin.

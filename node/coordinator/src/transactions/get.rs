@@ -7,9 +7,10 @@ use stator_operation::transaction::get::{Output, TransactGet};
 use stator_protocol::ApiError;
 use stator_route::OnePart;
 
-use super::Pauses;
 use super::bill::Bill;
-use crate::{Environment, Noted, items};
+use crate::base::attempts::PAUSES;
+use crate::base::route;
+use crate::{Environment, Observation};
 
 /// Carries it out.
 ///
@@ -18,7 +19,7 @@ use crate::{Environment, Noted, items};
 pub(crate) async fn get(here: &impl Environment, get: &TransactGet) -> Result<Output, ApiError> {
     let mut unpaid =
         Some(Bill::open(here, get.items().collect(), Access::Read).await.map_err(cancelled)?);
-    let (mut until, mut pauses) = (None, Pauses::default());
+    let (mut until, mut pauses) = (None, PAUSES);
     loop {
         let charged = unpaid.as_ref().map(|bill| bill.admission);
         let first = look(here, get.first_looks(charged).collect()).await;
@@ -33,10 +34,10 @@ pub(crate) async fn get(here: &impl Environment, get: &TransactGet) -> Result<Ou
         };
         let patience = here.settings().transactions.read_patience;
         if here.now() >= *until.get_or_insert_with(|| here.now() + patience) {
-            here.note(Noted::Conflict);
+            here.note(Observation::Conflict);
             return Err(conflict);
         }
-        pauses.wait(here).await;
+        pauses.wait_randomly(here).await;
     }
 }
 
@@ -44,7 +45,7 @@ pub(crate) async fn get(here: &impl Environment, get: &TransactGet) -> Result<Ou
 async fn look(here: &impl Environment, parts: Vec<Part>) -> Vec<Result<Versioned, ApiError>> {
     let mut reads = Vec::new();
     for part in parts {
-        reads.push(items::read(here, OnePart::Wanted(part)));
+        reads.push(route::read(here, OnePart::Wanted(part)));
     }
     let versioned = |found| match found? {
         PartContent::Versioned(found) => Ok(found),

@@ -10,10 +10,12 @@ use stator_operation::read::{Order, PartContent, Place, Room, Source, Walk};
 use stator_operation::transaction::{Outcome, Row, RowChange, row_location};
 use stator_replica::{Intents, Located, ReplicaHandle, read};
 
-use super::intents::{by_attempt, finish_all, table_of};
-use super::question::settle_table;
-use super::rows::{Rows, is_outdated};
-use crate::{DEADLINE, Environment, tables};
+use crate::base::attempts::finishing::Transactions;
+use crate::base::attempts::intents::{by_attempt, finish_all, table_of};
+use crate::base::attempts::question::settle_table;
+use crate::base::attempts::rows::{Rows, is_outdated};
+use crate::base::catalog;
+use crate::{DEADLINE, Environment};
 
 /// How often intents are looked at.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -67,7 +69,8 @@ fn abandoned(
     holding: &[(Arc<ReplicaHandle>, Intents)],
 ) -> BTreeSet<AttemptId> {
     let (now, after) = (here.now(), here.settings().transactions.abandoned_after);
-    let mut known = here.shared().transactions.known.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut known =
+        here.shared().state::<Transactions>().known.lock().unwrap_or_else(PoisonError::into_inner);
     let attempts = holding.iter().flat_map(|(_, it)| it.iter()).map(|(_, intent)| intent.attempt);
     let since = |attempt| (attempt, known.get(&attempt).copied().unwrap_or(now));
     *known = attempts.map(since).collect::<BTreeMap<_, _>>();
@@ -139,7 +142,7 @@ fn next_rows(
 /// without its row would be cancelled.
 pub(super) async fn forget(here: &impl Environment, rows: &Rows, due: &[(RowKey, Row)]) -> bool {
     // A table that the catalog does not show after this is gone.
-    if !tables::catch_up(here, here.now() + DEADLINE).await {
+    if !catalog::catch_up(here, here.now() + DEADLINE).await {
         return false;
     }
     let tables_of = |row: &Row| -> Vec<TableId> {

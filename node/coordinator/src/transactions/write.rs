@@ -9,10 +9,12 @@ use stator_operation::transaction::{Admission, Outcome, Row, RowChange, cancelle
 use stator_protocol::{ApiError, ErrorCode};
 
 use super::bill::Bill;
-use super::finishing::{Holding, Standing};
-use super::rows::{self, Rows};
-use super::{Pauses, upkeep};
-use crate::{DEADLINE, Environment, items, within};
+use super::upkeep;
+use crate::base::attempts::PAUSES;
+use crate::base::attempts::finishing::{Holding, Standing};
+use crate::base::attempts::rows::{self, Rows};
+use crate::base::route;
+use crate::{DEADLINE, Environment, within};
 
 /// Attempts that a transaction has at least, however long they take.
 const ATTEMPTS: u32 = 3;
@@ -52,7 +54,7 @@ pub(crate) async fn write(
         Err(reasons) => return run.refuse(reasons).await,
     };
     let until = here.now() + here.settings().transactions.patience;
-    let (mut attempts, mut after, mut pauses) = (0, Timestamp::ZERO, Pauses::default());
+    let (mut attempts, mut after, mut pauses) = (0, Timestamp::ZERO, PAUSES);
     loop {
         let failed = match run.attempt(after, &mut bill).await? {
             Ok(output) => return Ok(output),
@@ -64,7 +66,7 @@ pub(crate) async fn write(
             Failed::Refused(reasons) if is_last || !reasons.iter().flatten().all(may_pass) => {
                 return run.refuse(reasons).await;
             }
-            Failed::Refused(_) => pauses.wait(here).await,
+            Failed::Refused(_) => pauses.wait_randomly(here).await,
             Failed::Fenced(found) => {
                 if let Some(repeated) = run.repeated(&found) {
                     return repeated;
@@ -162,7 +164,7 @@ impl<E: Environment> Run<'_, E> {
         let limit = self.here.settings().transactions.prepared_within.min(self.remaining());
         let mut prepares = Vec::new();
         for command in self.transaction.prepares((attempt, self.row), after, admission) {
-            prepares.push(within(self.here, limit, items::write(self.here, command.into())));
+            prepares.push(within(self.here, limit, route::write(self.here, command.into())));
         }
         let results = self.here.all(prepares).await.into_iter();
         results.map(|result| result.unwrap_or_else(|| Err(ApiError::internal()))).collect()
@@ -175,7 +177,7 @@ impl<E: Environment> Run<'_, E> {
         holding: &mut Holding<'_>,
     ) -> Result<(Row, bool), ApiError> {
         let within_time = self.here.settings().transactions.commits_within;
-        let (mut is_unsure, mut pauses) = (false, Pauses::default());
+        let (mut is_unsure, mut pauses) = (false, PAUSES);
         // IMPORTANT: from here on only the row can say that it never commits.
         holding.stands(Standing::Undecided(prepared.committed.commit.at));
         while self.here.now() < self.deadline {
@@ -186,7 +188,7 @@ impl<E: Environment> Run<'_, E> {
                 Some(Err(error)) => is_unsure |= error.code() == ErrorCode::InternalServerError,
                 None => is_unsure = true,
             }
-            pauses.wait(self.here).await;
+            pauses.wait_randomly(self.here).await;
         }
         if is_unsure {
             return Err(ApiError::internal());

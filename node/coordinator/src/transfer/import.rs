@@ -19,8 +19,8 @@ use stator_transfer::{Checksum, Reader, Row, Step, is_data};
 use super::bad_rows::BadRows;
 use super::rights::Rights;
 use super::{Noting, Stop, completeness, place};
-use crate::archive::{self, Backoff};
-use crate::{Environment, leader_of};
+use crate::base::Backoff;
+use crate::{Environment, archive, leader_of};
 
 /// Bytes of an object that are fetched at once.
 const FETCHED_BYTES: u64 = 4 << 20;

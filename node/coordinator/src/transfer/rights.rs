@@ -17,7 +17,7 @@ use stator_policy::{Answer, Key};
 use stator_transfer::{ExportedTable, Provenance, is_data};
 
 use super::{Stop, place};
-use crate::{Environment, Noted};
+use crate::{Environment, Observation};
 
 /// Bytes of the summary of an export, at most.
 const SUMMARY_BYTES: u64 = 64 << 10;
@@ -150,6 +150,6 @@ async fn summary(bucket: &dyn Bucket, export: &Provenance) -> Result<Option<Expo
 }
 
 fn denied(here: &impl Environment, job: &Job, why: String) -> Stop {
-    here.note(Noted::JobDenied { arn: job_arn(job, here.service()), why: why.clone() });
+    here.note(Observation::JobDenied { arn: job_arn(job, here.service()), why: why.clone() });
     place::denied(why)
 }

@@ -16,7 +16,7 @@ use axum::routing::{delete, get, post, put};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stator_admin::api::{Failure, Id, Reason, Refused, Reset};
-use stator_coordinator::operators::{Order, operate};
+use stator_coordinator::admin::{Order, operate};
 use stator_model::PartitionId;
 
 use super::Health;

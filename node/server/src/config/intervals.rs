@@ -3,9 +3,7 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Deserializer};
-use stator_coordinator::archive::ArchiveSettings;
-use stator_coordinator::regions::RegionSettings;
-use stator_coordinator::{self as coordinator, Settings};
+use stator_coordinator::{self as coordinator, ArchiveSettings, RegionSettings, Settings};
 
 use super::repair::certain_time;
 

@@ -6,6 +6,7 @@ use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
 use prometheus::{GaugeVec, IntCounter, IntGauge, Opts, Registry};
 use stator_coordinator::Shared;
+use stator_coordinator::archive::Archives;
 use stator_model::{Backup, BackupState};
 use stator_replica::Published;
 
@@ -120,7 +121,7 @@ impl Collector for PerTable {
         let picture = (self.look)();
         let now = picture.ahead.agreed(clock::wall());
         for table in picture.catalog.tables().filter(|it| it.archiving.is_some()).take(TABLES) {
-            let since = self.shared.archives.waits_since(table.id).unwrap_or(now);
+            let since = self.shared.state::<Archives>().waits_since(table.id).unwrap_or(now);
             behind
                 .with_label_values(&[&table.name])
                 .set(now.0.saturating_sub(since.0) as f64 / 1000.0);

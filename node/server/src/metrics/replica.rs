@@ -9,7 +9,7 @@ use prometheus::{
     GaugeVec, Histogram, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
 };
 use stator_catalog::Catalog;
-use stator_coordinator::splits::SplitCause;
+use stator_coordinator::SplitCause;
 use stator_replica::{Intents, Published, ReplicaHandle};
 
 use super::{DURATIONS, counter, gauge, histogram, signed};

@@ -6,6 +6,7 @@ use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
 use prometheus::{IntCounterVec, Opts};
 use stator_coordinator::Shared;
+use stator_coordinator::items::statements::Plans;
 use stator_replica::Published;
 
 use super::replica::TABLES;
@@ -42,7 +43,7 @@ impl Collector for StatementPlans {
     fn collect(&self) -> Vec<MetricFamily> {
         let Ok(statements) = counter() else { return Vec::new() };
         for table in (self.look)().catalog.tables().take(TABLES) {
-            for (plan, count) in self.shared.plans.of(table.id) {
+            for (plan, count) in self.shared.state::<Plans>().of(table.id) {
                 statements.with_label_values(&[&*table.name, plan.name()]).inc_by(count);
             }
         }

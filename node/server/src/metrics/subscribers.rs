@@ -12,7 +12,7 @@ pub(crate) fn register_subscribers(
 ) -> prometheus::Result<()> {
     let register = |name, help, count: fn(&Subscribers) -> usize| {
         let shared = Arc::clone(shared);
-        let value = Box::new(move || count(&shared.subscribers) as f64);
+        let value = Box::new(move || count(shared.state::<Subscribers>()) as f64);
         registry.register(Box::new(PullingGauge::new(name, help, value)?))
     };
     register(

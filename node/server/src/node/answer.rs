@@ -15,7 +15,7 @@ use stator_catalog::forming::Report;
 use stator_catalog::{Command, NodeCommand, NodeOutcome, Outcome, Refusal};
 use stator_coordinator::tables::propose;
 use stator_coordinator::{
-    DEADLINE, Question, archive, held, loads, operators, regions, serve, throughput, transactions,
+    DEADLINE, Rpc, admin, archive, held, loads, regions, serve, throughput, transactions,
 };
 use stator_model::NodeId;
 use stator_operation::read::{Part, Place};
@@ -71,7 +71,7 @@ impl Answering {
     pub(super) async fn run(self: Arc<Self>, mut lane: mpsc::Receiver<Message>) {
         while let Some(message) = lane.recv().await {
             match CallMessage::decode(message.bytes.clone()) {
-                Ok(CallMessage { kind: Kind::Question(Question::Leave), number, bytes }) => {
+                Ok(CallMessage { kind: Kind::Question(Rpc::Leave), number, bytes }) => {
                     self.others.leaves(message.from);
                     let reply = CallMessage { kind: Kind::Answer, number, bytes };
                     // If it is not taken the other is not there to receive it.
@@ -93,7 +93,7 @@ impl Answering {
         }
     }
 
-    fn take_on(self: &Arc<Self>, message: Message, question: Question, number: u64, bytes: Bytes) {
+    fn take_on(self: &Arc<Self>, message: Message, question: Rpc, number: u64, bytes: Bytes) {
         let from = message.from;
         let has_room = self.unsent.load(Ordering::Relaxed) < ANSWER_BYTES;
         let in_hand = Arc::clone(self.others.in_hand());
@@ -120,39 +120,39 @@ impl Answering {
         self.unsent.fetch_sub(length, Ordering::Relaxed);
     }
 
-    async fn answer(self: &Arc<Self>, from: NodeId, question: Question, bytes: Bytes) -> Bytes {
+    async fn answer(self: &Arc<Self>, from: NodeId, question: Rpc, bytes: Bytes) -> Bytes {
         // What has to wait for its turn has less time left.
         let came = clock::running();
-        if let Question::Write | Question::Read = question {
+        if let Rpc::Write | Rpc::Read = question {
             self.node.busy.serves();
         }
         match question {
-            Question::Write if bytes.len() > LARGE => {
+            Rpc::Write if bytes.len() > LARGE => {
                 let this = Arc::clone(self);
                 self.write_apart(from, async move { this.write(from, bytes, came).await })
                     .await
                     .encode()
             }
-            Question::Write => self.write(from, bytes, came).await.encode(),
-            Question::Read => self.read(from, bytes).await.encode(),
-            Question::Control => serve::control(&*self.node, from, bytes).await.encode(),
-            Question::Catalog => serve::catalog(&*self.node).await,
-            Question::Units => throughput::answer(&*self.node, from, &bytes),
-            Question::Archive => archive::answer(&*self.node, &bytes).await,
-            Question::Transactions => transactions::answer(&*self.node, &bytes).await,
-            Question::Regions => regions::answer_node(&*self.node, from, bytes).await,
-            Question::Held => held::answer(&*self.node, &bytes),
-            Question::Loads => loads::answer(&*self.node, &bytes),
-            Question::Feed => serve::feed(&*self.node, from, bytes).await.encode(),
-            Question::Register => {
+            Rpc::Write => self.write(from, bytes, came).await.encode(),
+            Rpc::Read => self.read(from, bytes).await.encode(),
+            Rpc::Control => serve::control(&*self.node, from, bytes).await.encode(),
+            Rpc::Catalog => serve::catalog(&*self.node).await,
+            Rpc::Units => throughput::answer(&*self.node, from, &bytes),
+            Rpc::Archive => archive::answer(&*self.node, &bytes).await,
+            Rpc::Transactions => transactions::answer(&*self.node, &bytes).await,
+            Rpc::Regions => regions::answer_node(&*self.node, from, bytes).await,
+            Rpc::Held => held::answer(&*self.node, &bytes),
+            Rpc::Loads => loads::answer(&*self.node, &bytes),
+            Rpc::Feed => serve::feed(&*self.node, from, bytes).await.encode(),
+            Rpc::Register => {
                 let outcome = self.register(&bytes).await;
                 outcome
                     .and_then(|outcome| ControlMessage::Joined(outcome).encode())
                     .unwrap_or_default()
             }
-            Question::Operate => operators::serve(&*self.node, from, bytes).await.encode(),
+            Rpc::Operate => admin::serve(&*self.node, from, bytes).await.encode(),
             // Answered in its order already.
-            Question::Leave => Bytes::new(),
+            Rpc::Leave => Bytes::new(),
         }
     }
 

@@ -11,7 +11,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use stator_catalog::forming::Report;
-use stator_coordinator::{Calls, Lost, Question};
+use stator_coordinator::{Calls, Lost, Rpc};
 use stator_model::NodeId;
 use tokio::sync::Semaphore;
 
@@ -56,7 +56,7 @@ impl Others {
         remaining: Duration,
     ) -> Registration {
         let request = ControlMessage::Join(Box::new(report)).encode()?;
-        let answer = self.ask(node, Question::Register, request, remaining).await.ok()?;
+        let answer = self.ask(node, Rpc::Register, request, remaining).await.ok()?;
         match ControlMessage::decode(&answer) {
             Ok(ControlMessage::Joined(outcome)) => Some(outcome),
             // It does not lead the catalog.
@@ -81,8 +81,7 @@ impl Others {
     /// returns they have got all answers that were sent, and no question of theirs is on its way. One that does not say so
     /// in time is not waited for.
     pub(super) async fn leave(&self, nodes: &[NodeId], limit: Duration) {
-        join_all(nodes.iter().map(|node| self.ask(*node, Question::Leave, Bytes::new(), limit)))
-            .await;
+        join_all(nodes.iter().map(|node| self.ask(*node, Rpc::Leave, Bytes::new(), limit))).await;
     }
 
     /// A node ends: it is asked nothing more until it is here again.
@@ -94,7 +93,7 @@ impl Others {
     pub(super) async fn ask(
         &self,
         node: NodeId,
-        question: Question,
+        question: Rpc,
         bytes: Bytes,
         remaining: Duration,
     ) -> Result<Bytes, Lost> {

@@ -8,9 +8,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use std::{io, thread};
 
+use stator_coordinator::transactions::{self, Transactions};
 use stator_coordinator::{
-    Environment as _, archive, expiry, indexes, regions, sidecars, splits, transactions, transfer,
-    upkeep,
+    Environment as _, archive, expiry, indexes, regions, sidecars, splits, transfer, upkeep,
 };
 use stator_model::{PartitionId, TableId, pause};
 use tokio::runtime::Builder;
@@ -43,7 +43,8 @@ impl Node {
     /// Finishes the items of each transaction that was answered here.
     async fn finish_transactions(self: Arc<Self>) {
         loop {
-            let (finishing, node) = (self.shared().transactions.next().await, Arc::clone(&self));
+            let (finishing, node) =
+                (self.shared().state::<Transactions>().next().await, Arc::clone(&self));
             tokio::spawn(async move { finishing.run(&*node).await });
         }
     }

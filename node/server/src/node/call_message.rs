@@ -8,44 +8,44 @@
 //! [`stator_operation::wire`].
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use stator_coordinator::Question;
+use stator_coordinator::Rpc;
 
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 10;
 
-const QUESTIONS: [Question; 14] = [
-    Question::Write,
-    Question::Read,
-    Question::Control,
-    Question::Catalog,
-    Question::Register,
-    Question::Held,
-    Question::Operate,
-    Question::Leave,
-    Question::Feed,
-    Question::Loads,
-    Question::Units,
-    Question::Archive,
-    Question::Transactions,
-    Question::Regions,
+const QUESTIONS: [Rpc; 14] = [
+    Rpc::Write,
+    Rpc::Read,
+    Rpc::Control,
+    Rpc::Catalog,
+    Rpc::Register,
+    Rpc::Held,
+    Rpc::Operate,
+    Rpc::Leave,
+    Rpc::Feed,
+    Rpc::Loads,
+    Rpc::Units,
+    Rpc::Archive,
+    Rpc::Transactions,
+    Rpc::Regions,
 ];
 
-const fn code(question: Question) -> u8 {
+const fn code(question: Rpc) -> u8 {
     match question {
-        Question::Write => 1,
-        Question::Read => 2,
-        Question::Control => 3,
-        Question::Catalog => 4,
-        Question::Register => 5,
-        Question::Held => 6,
-        Question::Operate => 7,
-        Question::Leave => 8,
-        Question::Feed => 9,
-        Question::Loads => 10,
-        Question::Units => 11,
-        Question::Archive => 12,
-        Question::Transactions => 13,
-        Question::Regions => 14,
+        Rpc::Write => 1,
+        Rpc::Read => 2,
+        Rpc::Control => 3,
+        Rpc::Catalog => 4,
+        Rpc::Register => 5,
+        Rpc::Held => 6,
+        Rpc::Operate => 7,
+        Rpc::Leave => 8,
+        Rpc::Feed => 9,
+        Rpc::Loads => 10,
+        Rpc::Units => 11,
+        Rpc::Archive => 12,
+        Rpc::Transactions => 13,
+        Rpc::Regions => 14,
     }
 }
 
@@ -53,7 +53,7 @@ const fn code(question: Question) -> u8 {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     /// A question.
-    Question(Question),
+    Question(Rpc),
     /// The answer to one.
     Answer,
     /// The question was not looked at: that node has too much to do.
@@ -126,15 +126,15 @@ mod tests {
     #[test]
     fn parcels_are_these_bytes_for_ever() {
         let kinds = [
-            (1, Kind::Question(Question::Write)),
-            (2, Kind::Question(Question::Read)),
-            (3, Kind::Question(Question::Control)),
-            (4, Kind::Question(Question::Catalog)),
-            (5, Kind::Question(Question::Register)),
-            (6, Kind::Question(Question::Held)),
-            (7, Kind::Question(Question::Operate)),
-            (8, Kind::Question(Question::Leave)),
-            (9, Kind::Question(Question::Feed)),
+            (1, Kind::Question(Rpc::Write)),
+            (2, Kind::Question(Rpc::Read)),
+            (3, Kind::Question(Rpc::Control)),
+            (4, Kind::Question(Rpc::Catalog)),
+            (5, Kind::Question(Rpc::Register)),
+            (6, Kind::Question(Rpc::Held)),
+            (7, Kind::Question(Rpc::Operate)),
+            (8, Kind::Question(Rpc::Leave)),
+            (9, Kind::Question(Rpc::Feed)),
             (128, Kind::Answer),
             (129, Kind::Busy),
         ];

@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use stator_archive::{Bucket, BucketError, Scratch};
-use stator_coordinator::{Environment, Lost, Noted, Question, Settings, Shared};
+use stator_coordinator::{Environment, Lost, Observation, Rpc, Settings, Shared};
 use stator_model::{NodeId, ObjectStore, PartitionId, RemoteCluster, StartNumber, UnixMillis};
 use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
@@ -118,7 +118,7 @@ impl Environment for Node {
     async fn ask(
         &self,
         node: NodeId,
-        question: Question,
+        question: Rpc,
         bytes: Bytes,
         remaining: Duration,
     ) -> Result<Bytes, Lost> {
@@ -162,38 +162,38 @@ impl Environment for Node {
         self.owners.allow(operation, table)
     }
 
-    fn note(&self, what: Noted) {
+    fn note(&self, what: Observation) {
         match what {
-            Noted::ReadAtFollower => self.metrics.read_at_follower(),
-            Noted::IndexFed(after) => self.metrics.index_fed(after),
-            Noted::Expired => self.metrics.expired(),
-            Noted::Conflict => self.metrics.conflict(),
-            Noted::WriteInDoubt { partition, leader, why } => {
+            Observation::ReadAtFollower => self.metrics.read_at_follower(),
+            Observation::IndexFed(after) => self.metrics.index_fed(after),
+            Observation::Expired => self.metrics.expired(),
+            Observation::Conflict => self.metrics.conflict(),
+            Observation::WriteInDoubt { partition, leader, why } => {
                 let sum_up = |count| tracing::warn!(count, "more writes are in doubt");
                 if self.doubts.may_write(sum_up) {
                     let partition = partition.map(tracing::field::display);
                     tracing::warn!(partition, %leader, why, "a write is in doubt");
                 }
             }
-            Noted::AttemptCancelled => self.metrics.attempt_cancelled(),
-            Noted::ChangesOutdated(_) => {}
-            Noted::IndexRebuilt { partition, table } => tracing::warn!(
+            Observation::AttemptCancelled => self.metrics.attempt_cancelled(),
+            Observation::ChangesOutdated(_) => {}
+            Observation::IndexRebuilt { partition, table } => tracing::warn!(
                 %partition,
                 table,
                 "writes were lost when this was recovered: a global index is rebuilt, and cannot be read until then"
             ),
-            Noted::Split { partition, table, cause } => {
+            Observation::Split { partition, table, cause } => {
                 tracing::info!(%partition, table, cause = cause.name(), "a partition is split");
                 self.metrics.split(cause);
             }
-            Noted::TableFollows { table, object } => {
+            Observation::TableFollows { table, object } => {
                 tracing::info!(
                     table,
                     object,
                     "a table is made, changed or let go as its object says"
                 );
             }
-            Noted::ArchiveFailed { table, why, is_first } => {
+            Observation::ArchiveFailed { table, why, is_first } => {
                 self.archive_metrics.failed();
                 if is_first {
                     tracing::warn!(
@@ -203,18 +203,18 @@ impl Environment for Node {
                     );
                 }
             }
-            Noted::ArchiveGap { table, from, to } => {
+            Observation::ArchiveGap { table, from, to } => {
                 self.archive_metrics.gap();
                 tracing::error!(table, %from, %to, "the archive has a gap: these instants cannot be restored");
             }
-            Noted::ArchiveDamaged { table, why } => {
+            Observation::ArchiveDamaged { table, why } => {
                 self.archive_metrics.gap();
                 tracing::error!(table, why, "the archive has lost objects: a new base is made");
             }
-            Noted::BackupDamaged { table, id, why } => {
+            Observation::BackupDamaged { table, id, why } => {
                 tracing::error!(table, backup = %id, why, "a backup cannot be restored: bring its objects back, or make another");
             }
-            Noted::HousekeepingFailed { about, why } => {
+            Observation::HousekeepingFailed { about, why } => {
                 self.archive_metrics.housekeeping_failed();
                 tracing::warn!(
                     about,
@@ -222,7 +222,7 @@ impl Environment for Node {
                     "the archive cannot be kept in order: it is tried again within an hour"
                 );
             }
-            Noted::RestoreFailed { table, why, is_first } => {
+            Observation::RestoreFailed { table, why, is_first } => {
                 self.archive_metrics.failed();
                 if is_first {
                     tracing::warn!(
@@ -232,9 +232,9 @@ impl Environment for Node {
                     );
                 }
             }
-            Noted::JobDenied { arn, why } => crate::audit::job_denied(&arn, &why),
-            Noted::PolicyWarning { table, warning } => tracing::warn!(table, "{warning}"),
-            Noted::JobWaits { arn, problem } => {
+            Observation::JobDenied { arn, why } => crate::audit::job_denied(&arn, &why),
+            Observation::PolicyWarning { table, warning } => tracing::warn!(table, "{warning}"),
+            Observation::JobWaits { arn, problem } => {
                 self.archive_metrics.failed();
                 tracing::warn!(
                     arn,
@@ -242,8 +242,8 @@ impl Environment for Node {
                     "an export or import waits: it is tried again for a day"
                 );
             }
-            Noted::Shipped(writes, after) => self.region_metrics.shipped(writes, after),
-            Noted::MemberMoved { table, region, phase } => {
+            Observation::Shipped(writes, after) => self.region_metrics.shipped(writes, after),
+            Observation::MemberMoved { table, region, phase } => {
                 tracing::info!(
                     table,
                     region,
@@ -251,8 +251,10 @@ impl Environment for Node {
                     "a replica of a global table has come further"
                 );
             }
-            Noted::RegionTrouble { table, region, what } => tracing::warn!(table, region, "{what}"),
-            Noted::Misunderstood { from, what, error } => {
+            Observation::RegionTrouble { table, region, what } => {
+                tracing::warn!(table, region, "{what}")
+            }
+            Observation::Misunderstood { from, what, error } => {
                 tracing::error!(node = %from, error, "{what} of a peer is not understood");
             }
         }

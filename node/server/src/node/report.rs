@@ -12,7 +12,7 @@ use stator_catalog::{
     AccessKey, Catalog, CatalogRole, FeatureRange, Meta, NodeDescription, NodeState,
     PartitionDescription, REPLICAS,
 };
-use stator_coordinator::operators::{access_key, backups};
+use stator_coordinator::admin::{access_key, backups};
 use stator_coordinator::tables::catch_up;
 use stator_coordinator::{Known, Leaders as _, held, leader_of, loads, splits};
 use stator_model::{NodeId, PartitionId, TableDescription, TableOwner, TableStatus};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stator_coordinator::regions::RegionSettings;
+use stator_coordinator::RegionSettings;
 
 use super::{Plan, Weather};
 use crate::content::KeyKind;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stator_coordinator::transactions::TransactionSettings;
+use stator_coordinator::TransactionSettings;
 
 use super::Plan;
 use crate::random::Random;

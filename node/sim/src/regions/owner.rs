@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use stator_admin::api::{DeclareRemote, DeclareReplicas};
 use stator_coordinator::Environment as _;
-use stator_coordinator::operators::{self, Order, RegionOrder};
+use stator_coordinator::admin::{self, Order, RegionOrder};
 use stator_model::{ClusterId, Link, Member, TableDescription, TableStatus};
 use stator_operation::Operation;
 
@@ -158,7 +158,7 @@ impl Wish {
             call(here, (operation, body)).await.map_err(|it| format!("{it:?}"))
         };
         let order = async |order| {
-            operators::operate(&**here, &Order::Regions(order)).await.map_err(|it| it.message)
+            admin::operate(&**here, &Order::Regions(order)).await.map_err(|it| it.message)
         };
         let declare = |declared| order(RegionOrder::DeclareReplicas(TABLE.to_owned(), declared));
         match *self {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use stator_coordinator::{Lost, Question};
+use stator_coordinator::{Lost, Rpc};
 use stator_model::NodeId;
 use stator_replica::{Envelope, Event, PeerMessage};
 
@@ -79,7 +79,7 @@ impl World<'_> {
         let Some(mut message) = self.network.take(nth, time, takes) else { return Ok(()) };
         if let Payload::Request(caller, question, _) = &mut message.payload
             && !self.is_calm
-            && self.random.chance(1, if *question == Question::Feed { 6 } else { 50 })
+            && self.random.chance(1, if *question == Rpc::Feed { 6 } else { 50 })
         {
             // The stream ends, and the request waits at the other node. It is done all the same; nothing waits for the answer.
             self.network.hang_up(*caller, time, &mut self.random);

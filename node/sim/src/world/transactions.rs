@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use stator_coordinator::Environment as _;
+use stator_coordinator::transactions::Transactions;
 use stator_model::PartitionId;
 use stator_replica::Event;
 
@@ -25,7 +26,7 @@ impl World<'_> {
     pub(super) fn follow_transactions(&mut self, at: usize) {
         let process = self.nodes.get(at).and_then(|node| node.process.as_ref());
         let Some(here) = process.map(|it| Arc::clone(&it.around)) else { return };
-        while let Some(finishing) = here.shared().transactions.take() {
+        while let Some(finishing) = here.shared().state::<Transactions>().take() {
             let naps = self.draw_naps();
             let task = OwnTask { naps, ..OwnTask::finishing(Arc::clone(&here), finishing) };
             self.nodes

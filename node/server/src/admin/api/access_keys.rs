@@ -5,7 +5,7 @@ use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use axum::routing::{get, post, put};
 use serde::de::DeserializeOwned;
-use stator_coordinator::operators::Order;
+use stator_coordinator::admin::Order;
 
 use super::{NodeLink, TABLE_BYTES, answer, bad, have_done, node, read, refuse_pages, starting};
 

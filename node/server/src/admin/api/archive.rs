@@ -5,7 +5,7 @@ use axum::extract::{Path, RawQuery, Request, State};
 use axum::response::Response;
 use axum::routing::{get, post, put};
 use stator_admin::api::{Failure, NewBackup};
-use stator_coordinator::operators::{ArchiveOrder, Order, backups, check, contents, stores};
+use stator_coordinator::admin::{ArchiveOrder, Order, backups, check, contents, stores};
 
 use super::{
     BODY_BYTES, Done, NodeLink, TABLE_BYTES, after, answer, bad, carry_out, have_done, node, read,

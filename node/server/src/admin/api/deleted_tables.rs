@@ -4,7 +4,7 @@ use axum::Router;
 use axum::extract::{Path, RawQuery, Request, State};
 use axum::response::Response;
 use axum::routing::{delete, get};
-use stator_coordinator::operators::{Order, deleted_tables};
+use stator_coordinator::admin::{Order, deleted_tables};
 
 use super::{NodeLink, after, answer, have_done, node, refuse_pages};
 

@@ -4,7 +4,7 @@ use axum::Router;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use axum::routing::{get, put};
-use stator_coordinator::operators::{Order, RegionOrder, regions};
+use stator_coordinator::admin::{Order, RegionOrder, regions};
 
 use super::{BODY_BYTES, NodeLink, TABLE_BYTES, answer, carry_out, have_done, node, refuse_pages};
 

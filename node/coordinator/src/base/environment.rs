@@ -1,0 +1,181 @@
+//! Where coordination runs.
+
+use std::num::NonZeroU32;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::{Either, select};
+use stator_archive::{Bucket, BucketError, Scratch};
+use stator_model::{NodeId, ObjectStore, PartitionId, RemoteCluster, StartNumber, UnixMillis};
+use stator_operation::{Operation, ServiceInfo};
+use stator_protocol::ApiError;
+use stator_replica::{Event, Published};
+use stator_store::Engine;
+
+use crate::{Observation, Settings, Shared};
+
+/// One node, as the functions of this crate see it.
+///
+/// IMPORTANT: all that takes time goes through here, or through a channel that the core answers. Else the simulator would stand still.
+pub trait Environment: Send + Sync + 'static {
+    /// This node.
+    fn id(&self) -> NodeId;
+    /// Which start of it this is.
+    fn start(&self) -> StartNumber;
+    /// What ARNs say.
+    fn service(&self) -> &ServiceInfo;
+    /// How the node is set.
+    fn settings(&self) -> &Settings;
+    /// What requests know of each other.
+    fn shared(&self) -> &Shared;
+
+    /// The store.
+    fn engine(&self) -> &dyn Engine;
+    /// What was read of a partition; `None` if it could not be read, which is reported as `what`.
+    fn readable<T>(
+        &self,
+        partition: PartitionId,
+        what: &'static str,
+        read: stator_store::Result<T>,
+    ) -> Option<T>;
+    /// Looks at the newest view of the catalog and of the replicas here.
+    fn view<T>(&self, look: impl FnOnce(&Published) -> T) -> T;
+    /// Hands something to the core; `false` if that has ended.
+    fn send(&self, event: Event) -> bool;
+
+    /// A clock that never goes back, and goes on while the machine sleeps: leases are looked at by it.
+    fn now(&self) -> Duration;
+    /// The time of day.
+    fn wall(&self) -> UnixMillis;
+    /// Random bits that cannot be guessed.
+    fn secret(&self) -> [u8; 32];
+    /// With how many partitions a table begins.
+    fn first_partitions(&self) -> NonZeroU32;
+
+    /// Waits for so long.
+    fn sleep(&self, length: Duration) -> impl Future<Output = ()> + Send;
+    /// Waits for a newer view, or for `limit`.
+    fn changed(&self, limit: Duration) -> impl Future<Output = ()> + Send;
+    /// Something else may go on here. On a server it does at any time.
+    fn step(&self) -> impl Future<Output = ()> + Send {
+        std::future::ready(())
+    }
+    /// Whether requests need most of the node's time, so that work which can wait should take little.
+    fn is_busy(&self) -> bool;
+    /// Reads much of the store, on a thread that no request needs. `None` if the node ends first.
+    fn read_apart<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&dyn Engine) -> T + Send + 'static,
+    ) -> impl Future<Output = Option<T>> + Send;
+
+    /// Does all of these side by side.
+    fn all<F>(&self, work: Vec<F>) -> impl Future<Output = Vec<F::Output>> + Send
+    where
+        F: Future + Send,
+        F::Output: Send;
+
+    /// Whether this node is the whole cluster.
+    fn is_alone(&self) -> bool;
+    /// Whether another node is reached.
+    fn is_up(&self, node: NodeId) -> bool;
+    /// Asks another node; the answer is of use for so long.
+    fn ask(
+        &self,
+        node: NodeId,
+        question: Rpc,
+        bytes: Bytes,
+        remaining: Duration,
+    ) -> impl Future<Output = Result<Bytes, Lost>> + Send;
+
+    /// Asks any node of another cluster, which gives it to `regions::answer`. It may take so long.
+    ///
+    /// # Errors
+    /// Why there is no answer, in words that stay the same as long as the cause does. It is not known what was done.
+    fn ask_region(
+        &self,
+        remote: &RemoteCluster,
+        bytes: Bytes,
+        limit: Duration,
+    ) -> impl Future<Output = Result<Bytes, String>> + Send;
+
+    /// The default object store that the node was started with. One of the catalog takes its place.
+    fn own_store(&self) -> Option<Arc<ObjectStore>>;
+    /// The client of an object store. Sends no request.
+    ///
+    /// # Errors
+    /// If its settings make no sense.
+    fn connect(&self, store: &ObjectStore) -> Result<Arc<dyn Bucket>, BucketError>;
+    /// Temporary files.
+    fn scratch(&self) -> Scratch;
+
+    /// Whether there is room for more data.
+    ///
+    /// # Errors
+    /// ServiceUnavailable, which says why.
+    fn has_room(&self) -> Result<(), ApiError>;
+    /// Where the disk is nearly full: one of how many records of streams should go before its time.
+    fn relief(&self) -> Option<u64>;
+    /// Whether a table may be changed through the API: not if it belongs to a manifest.
+    ///
+    /// # Errors
+    /// The refusal, which says what to do instead.
+    fn may_change(&self, operation: Operation, table: &str) -> Result<(), ApiError>;
+    /// Takes note of something, for logs and metrics.
+    fn note(&self, what: Observation);
+}
+
+/// What is asked for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rpc {
+    /// To carry out a command on an item.
+    Write,
+    /// To look up a part of a read.
+    Read,
+    /// To change tables.
+    Control,
+    /// Up to where the catalog is committed. Of the node that leads it.
+    Catalog,
+    /// To have the catalog note what the sender is.
+    Register,
+    /// What replicas hold.
+    Held,
+    /// To carry out a command of an operator.
+    Operate,
+    /// To ask the sender nothing more, for it ends. The answer is empty.
+    Leave,
+    /// To take what an index is fed.
+    Feed,
+    /// What replicas hold and serve, one by one.
+    Loads,
+    /// For units of a table or index. Of the node that has its bank.
+    Units,
+    /// How far the archive of a table is.
+    Archive,
+    /// To make the table of rows, or to finish the transactions of a partition.
+    Transactions,
+    /// How far the partitions of a global table have shipped, or to take in what another region knows of its members.
+    Regions,
+}
+
+/// There is no answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lost {
+    /// Nothing was done: the node is not reached, or has too much to do.
+    NotTaken,
+    /// It is not known what was done.
+    Unanswered,
+}
+
+/// What comes in time; `None` if nothing does.
+pub async fn within<F: Future>(
+    env: &impl Environment,
+    limit: Duration,
+    work: F,
+) -> Option<F::Output> {
+    match select(pin!(work), pin!(env.sleep(limit))).await {
+        Either::Left((output, _)) => Some(output),
+        Either::Right(((), _)) => None,
+    }
+}

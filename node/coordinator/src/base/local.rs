@@ -1,0 +1,286 @@
+//! What the replicas of this node do: carry a command out, look something up, prove that they lead.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use stator_model::{Access, ItemSize, KeyHash, LogIndex, PartitionId, UnixMillis, planted};
+use stator_operation::read::{Part, PartContent};
+use stator_operation::transaction::Admission;
+use stator_operation::{CapacityUnits, ItemCommand};
+use stator_protocol::{ApiError, ErrorCode};
+use stator_replica::{
+    Answer, Event, NotDone, ProofRequest, Published, ReadPoint, ReplicaHandle, WriteRequest,
+    prefetch, read,
+};
+use stator_route::Attempt;
+use tokio::sync::oneshot;
+
+use crate::base::attempts::{self, Waiting};
+use crate::base::known::oldest;
+use crate::{Environment, Observation, loads, throughput, within};
+
+const LEADERSHIP_LOST: &str = "the leader lost its leadership";
+
+/// The replica of a partition here.
+pub fn replica(env: &impl Environment, partition: PartitionId) -> Option<Arc<ReplicaHandle>> {
+    env.view(|view| view.replicas.get(&partition).cloned())
+}
+
+/// The replica here that has what the catalog shows in a partition: its own or, once it is split, that of its planned child. So requests do not
+/// wait for the catalog to learn of a split.
+pub(crate) fn holder(
+    env: &impl Environment,
+    partition: PartitionId,
+    holds: impl Fn(&ReplicaHandle) -> bool,
+) -> Option<Arc<ReplicaHandle>> {
+    env.view(|view| {
+        let holding = |id| view.replicas.get(&id).filter(|handle| holds(handle)).cloned();
+        holding(partition)
+            .or_else(|| holding(view.catalog.partition(partition)?.split.as_ref()?.child))
+    })
+}
+
+/// Hands a command to the replica here, and again as long as it waits for a transaction that holds its item.
+///
+/// # Errors
+/// If it is throttled, there is no room for more data, the item cannot be read, or the transaction does not end in time.
+pub(crate) async fn submit(
+    env: &impl Environment,
+    partition: PartitionId,
+    mut command: Box<ItemCommand>,
+    deadline: Duration,
+) -> Result<Attempt, ApiError> {
+    let Some(handle) = holder(env, partition, |it| it.contains(command.location())) else {
+        return Ok(Attempt::NotLeader(command, None));
+    };
+    let in_doubt = |why| {
+        env.note(Observation::WriteInDoubt { partition: Some(partition), leader: env.id(), why });
+        Attempt::Unknown
+    };
+    let mut waiting = None;
+    loop {
+        return Ok(match ask_core(env, &handle, command, deadline).await? {
+            Some(Answer::Done(reply)) => Attempt::Done(reply),
+            Some(Answer::Held(intent, held)) => {
+                let waiting = waiting.get_or_insert_with(|| Waiting::begin(env, deadline));
+                waiting.wait(env, &held, &intent).await?;
+                command = held;
+                continue;
+            }
+            Some(Answer::NotDone(reason, Some(command))) => match reason {
+                NotDone::PrefetchTooOld => Attempt::ReadAgain(command),
+                NotDone::Stale => Attempt::TableChanged(command),
+                NotDone::Throttled => Attempt::Throttled(command),
+                NotDone::NotHere => Attempt::NotLeader(command, None),
+                NotDone::NotLeader(hint) => Attempt::NotLeader(command, hint),
+                NotDone::Busy => Attempt::WaitAndRetry(command),
+                NotDone::Unknown => in_doubt(LEADERSHIP_LOST),
+            },
+            Some(Answer::NotDone(_, None)) => in_doubt(LEADERSHIP_LOST),
+            None => in_doubt("it was not committed and applied in time"),
+        });
+    }
+}
+
+/// Has the core evaluate a command, and pays for it; `None` if there is no answer in time.
+async fn ask_core(
+    env: &impl Environment,
+    handle: &ReplicaHandle,
+    command: Box<ItemCommand>,
+    deadline: Duration,
+) -> Result<Option<Answer>, ApiError> {
+    let partition = handle.partition();
+    if command.adds_data() && handle.is_serving() {
+        env.has_room()?;
+    }
+    // A follower only names the leader.
+    let admission = command.admission().filter(|_| handle.is_serving());
+    let ticket = match admission {
+        Some(it) => {
+            Some(throughput::admit(env, handle, (command.table(), Access::Write), it).await?)
+        }
+        None => None,
+    };
+    env.step().await;
+    let prefetched = prefetch(env.engine(), handle, &command);
+    let prefetched = readable(env, partition, prefetched)?;
+    env.step().await;
+    let location = command.location().clone();
+    let (is_prepare, is_row) =
+        (matches!(*command, ItemCommand::Prepare(_)), matches!(*command, ItemCommand::Row(_)));
+    let found = prefetched.item.as_ref().map_or(ItemSize(0), |item| item.size());
+    if planted!(InvalidatedTooEarly) {
+        handle.watches().changed([KeyHash::at(location.as_bytes())].into_iter());
+    }
+    let (answer, answered) = oneshot::channel();
+    let request = WriteRequest {
+        partition,
+        command,
+        prefetched,
+        // The caller may not wait any more; the write goes on.
+        responder: Box::new(move |outcome| drop(answer.send(outcome))),
+    };
+    if !env.send(Event::Write(request)) {
+        return Ok(None);
+    }
+    let mut answer = before(env, deadline, answered).await;
+    // A condition that fails costs what it takes to write the item that it found.
+    let refused = CapacityUnits::of_write(found, found);
+    if let Some(ticket) = ticket {
+        let units = units_of(answer.as_ref(), if is_prepare { refused.twice() } else { refused });
+        loads::count_write(handle, &location, units);
+        ticket.pay(units);
+        if let (Some(Admission::Whole), Some(Answer::Done(Err(error)))) = (admission, &mut answer) {
+            error.set_unpaid_halves(units.halves());
+        }
+    } else if is_row {
+        // It is free, and heats its partition all the same.
+        loads::count_write(handle, &location, refused);
+    }
+    Ok(answer)
+}
+
+/// The units of a write, which takes `refused` if its condition fails.
+fn units_of(answer: Option<&Answer>, refused: CapacityUnits) -> CapacityUnits {
+    match answer {
+        Some(Answer::Done(Ok(written))) => written.consumed().of_table(),
+        Some(Answer::Done(Err(error)))
+            if error.code() == ErrorCode::ConditionalCheckFailedException =>
+        {
+            refused
+        }
+        Some(Answer::Done(Err(_)) | Answer::NotDone(..) | Answer::Held(..)) | None => {
+            CapacityUnits::default()
+        }
+    }
+}
+
+/// Reads a part from the store, and pays for it as for `paid`; `None` if the replica here may not answer.
+///
+/// # Errors
+/// If it is throttled, or cannot be read.
+pub(crate) async fn look_up(
+    env: &impl Environment,
+    partition: PartitionId,
+    (part, paid): (&Part, &Part),
+    deadline: Duration,
+) -> Result<Option<PartContent>, ApiError> {
+    let Some(handle) = holder(env, partition, |it| it.covers(&part.place)) else {
+        return Ok(None);
+    };
+    if !may_read(env, &handle, part.consistent, deadline).await {
+        return Ok(None);
+    }
+    // IMPORTANT: before the store is read.
+    if handle.may_have_intents()
+        && !planted!(IntentsReadLate)
+        && !attempts::make_way(env, &handle, part, deadline).await?
+    {
+        return Ok(None);
+    }
+    let ticket = match part.admission() {
+        Some(it) => Some(throughput::admit(env, &handle, (part.table, Access::Read), it).await?),
+        None => None,
+    };
+    env.step().await;
+    let found = readable(env, partition, read(env.engine(), &handle, &part.place))?;
+    env.step().await;
+    if planted!(IntentsReadLate) && handle.may_have_intents() {
+        attempts::make_way(env, &handle, part, deadline).await?;
+        return readable(env, partition, read(env.engine(), &handle, &part.place)).map(Some);
+    }
+    // IMPORTANT: after it was read.
+    if !handle.vouches_for(&part.place) {
+        return Ok(None);
+    }
+    if !part.consistent && !handle.is_serving() {
+        env.note(Observation::ReadAtFollower);
+    }
+    if let Some(ticket) = ticket {
+        let units = paid.units(&found);
+        loads::count_read(&handle, &part.place, units);
+        ticket.pay(units);
+    }
+    Ok(Some(found))
+}
+
+/// Waits until the store may be read; `false` if this replica may not answer, or not in time.
+pub(crate) async fn may_read(
+    env: &impl Environment,
+    handle: &Arc<ReplicaHandle>,
+    consistent: bool,
+    deadline: Duration,
+) -> bool {
+    let point = match consistent {
+        true => handle.read_point(|| env.now()),
+        false => handle.eventual_read_point(|| env.now(), oldest(env)),
+    };
+    let index = match point {
+        ReadPoint::NotServing => return false,
+        ReadPoint::Now => return true,
+        ReadPoint::At(index) => index,
+        ReadPoint::Unproven => match prove(env, handle.partition(), deadline).await {
+            Some(_) if !consistent => return true,
+            Some(index) => index,
+            None => return false,
+        },
+    };
+    let (reached, wait) = oneshot::channel();
+    // The caller may not wait any more.
+    handle.when_applied(index, Box::new(move || _ = reached.send(())));
+    before(env, deadline, wait).await.is_some() && handle.is_serving()
+}
+
+/// The index from which on a read may be answered; `None` if this replica does not lead, or cannot say so
+/// in time.
+pub(crate) async fn prove(
+    env: &impl Environment,
+    partition: PartitionId,
+    deadline: Duration,
+) -> Option<LogIndex> {
+    let (proven, wait) = oneshot::channel();
+    let responder = Box::new(move |result| _ = proven.send(result));
+    if !env.send(Event::Prove(ProofRequest { partition, responder })) {
+        return None;
+    }
+    before(env, deadline, wait).await?.ok()
+}
+
+/// Up to where the catalog is committed, if it is led here.
+pub async fn committed(env: &impl Environment, deadline: Duration) -> Option<LogIndex> {
+    let replica = replica(env, PartitionId::CATALOG)?;
+    match replica.read_point(|| env.now()) {
+        ReadPoint::NotServing => None,
+        ReadPoint::Now => Some(replica.applied()),
+        ReadPoint::At(index) => Some(index),
+        ReadPoint::Unproven => prove(env, PartitionId::CATALOG, deadline).await,
+    }
+}
+
+/// What was read for a client, or what the client gets if it could not be read.
+fn readable<T>(
+    env: &impl Environment,
+    partition: PartitionId,
+    read: stator_store::Result<T>,
+) -> Result<T, ApiError> {
+    env.readable(partition, "an item cannot be read", read).ok_or_else(ApiError::internal)
+}
+
+/// What is sent before the deadline; `None` if nothing is.
+async fn before<T>(
+    env: &impl Environment,
+    deadline: Duration,
+    receiver: oneshot::Receiver<T>,
+) -> Option<T> {
+    within(env, deadline.saturating_sub(env.now()), receiver).await?.ok()
+}
+
+/// Whether this node leads a group, and serves it.
+pub(crate) fn leads(view: &Published, partition: PartitionId) -> bool {
+    view.replicas.get(&partition).is_some_and(|handle| handle.is_serving())
+}
+
+/// The time by which timestamps are given.
+pub fn agreed(env: &impl Environment) -> UnixMillis {
+    env.view(|view| view.ahead.agreed(env.wall()))
+}
