@@ -22,6 +22,7 @@ mod one_database;
 pub(crate) mod outage;
 mod pages;
 mod rolling;
+mod tasks;
 pub(crate) mod watch;
 mod writer;
 

@@ -15,7 +15,7 @@ use stator_admin::api::{
     DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, DeletedTables, Explain,
     Explanation, Id, KeyChange, Membership, NewAccessKey, NewBackup, Nodes, Partition, Partitions,
     Refused, Regions, ReleaseTable, Replicas, Reset, RestoreArchived, ScaleUnits, SlowRequests,
-    Status, Store, Stores, Table, Tables,
+    Status, Store, Stores, Table, Tables, Tasks,
 };
 use stator_model::PartitionId;
 
@@ -80,6 +80,11 @@ impl Client {
     /// The slowest requests of a node.
     pub async fn slow(&self) -> Result<SlowRequests, Error> {
         self.get("/v1/slow").await
+    }
+
+    /// The background tasks of all nodes.
+    pub async fn tasks(&self) -> Result<Tasks, Error> {
+        self.get("/v1/tasks").await
     }
 
     /// All nodes.

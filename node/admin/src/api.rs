@@ -5,6 +5,7 @@
 //! | `GET /v1/status` | [`Status`] |
 //! | `GET /v1/nodes` | [`Nodes`] |
 //! | `GET /v1/membership` | [`Membership`] of the node that is asked, from its first moment on |
+//! | `GET /v1/tasks` | [`Tasks`] of all nodes |
 //! | `GET /v1/slow` | [`SlowRequests`] of the node that is asked |
 //! | `GET /v1/partitions`, `?after=p1000` | [`Partitions`], a page of them |
 //! | `POST /v1/commands` with a [`Command`] | `{}`, once it is decided and the node that was asked knows |
@@ -67,6 +68,7 @@ mod region;
 mod scaling;
 mod slow;
 mod table;
+mod task;
 mod throughput;
 
 pub use access_key::{
@@ -97,6 +99,7 @@ pub use region::{
 pub use scaling::{Policy, ScaleUnits, Scaled, Target, Units};
 pub use slow::{SlowRequest, SlowRequests, SlowStep};
 pub use table::{DeclareTable, Fate, Index, Owner, ReleaseTable, Table, TableStatus, Tables};
+pub use task::{NodeTasks, Task, Tasks};
 pub use throughput::Throughput;
 
 /// How a cluster is, in a few numbers.

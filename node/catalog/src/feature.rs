@@ -55,6 +55,8 @@ impl FeatureLevel {
     pub const WHOLE_TRANSACTIONS: Self = Self(14);
     /// An object store may be virtual-hosted, and have a key of KMS.
     pub const S3_OPTIONS: Self = Self(14);
+    /// Nodes ask each other for their tasks.
+    pub const TASKS: Self = Self(14);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(15);
 

@@ -15,8 +15,8 @@
 
 pub mod backups;
 mod bases;
-mod housekeeping;
-mod inventory;
+pub(crate) mod housekeeping;
+pub(crate) mod inventory;
 mod load;
 mod losses;
 mod moves;
@@ -25,8 +25,8 @@ mod period;
 mod probe;
 mod promises;
 mod question;
-mod restore;
-mod sharing;
+pub(crate) mod restore;
+pub(crate) mod sharing;
 mod source;
 mod state;
 mod status;
@@ -35,7 +35,7 @@ mod stores;
 use std::pin::pin;
 
 use futures_util::future::select;
-use stator_model::{BackupId, PartitionId, TableId};
+use stator_model::{PartitionId, TableId};
 use stator_replica::Published;
 
 pub use self::housekeeping::{keep_house, needs};
@@ -50,67 +50,45 @@ pub use self::source::{Source, Unrestorable, Wanted, find, lost};
 pub(crate) use self::source::{by_id, described, recorded};
 pub use self::state::Archives;
 pub use self::status::{Behind, Freshness, Window, window};
+pub(crate) use self::stores::keep_keys;
 pub use self::stores::{Store, StoreError, store, stores};
-use crate::Environment;
 use crate::base::leads;
+use crate::{Environment, Observation, Task};
 
-/// Something that a node does, most of it for as long as it leads. There is one task for each.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Work {
-    /// Uploads the partitions of a table that are led here.
-    Upload(TableId),
-    /// Fills a partition of a table that is restored.
-    Restore(PartitionId),
-    /// Completes a backup.
-    Backup(BackupId),
-    /// Keeps all stores in order.
-    Housekeeping,
-    /// Stores the data keys of this node again if a bucket loses them.
-    Keys,
-    /// Keeps the inventory of the cluster in its archive.
-    Inventory,
-    /// Merges the packs that tables share.
-    Merge,
-}
-
-/// All that a node has to do now.
-pub fn to_do(picture: &Published) -> Vec<Work> {
-    let leads = |partition: &PartitionId| leads(picture, *partition);
-    let mut work = Vec::new();
-    for table in picture.catalog.tables() {
+/// What this node has to do for the archive now.
+pub(crate) fn tasks(view: &Published) -> Vec<Task> {
+    let leads = |partition: &PartitionId| leads(view, *partition);
+    let mut tasks = Vec::new();
+    for table in view.catalog.tables() {
         if table.archiving.is_some()
-            && picture.catalog.partitions_of(table.id).iter().any(|it| leads(&it.id))
+            && view.catalog.partitions_of(table.id).iter().any(|it| leads(&it.id))
         {
-            work.push(Work::Upload(table.id));
+            tasks.push(Task::Upload(table.id));
         }
         let left = table.restore().into_iter().flat_map(|restore| &restore.left);
-        work.extend(left.copied().filter(leads).map(Work::Restore));
+        tasks.extend(left.copied().filter(leads).map(Task::Restore));
     }
     if leads(&PartitionId::CATALOG) {
-        work.extend(picture.catalog.backups_under_way().map(|backup| Work::Backup(backup.id)));
-        work.push(Work::Housekeeping);
+        tasks.extend(view.catalog.backups_under_way().map(|backup| Task::Backup(backup.id)));
+        tasks.push(Task::Housekeeping);
     }
-    work.extend(inventory::is_wanted(picture).then_some(Work::Inventory));
-    work.extend(sharing::merges(picture).then_some(Work::Merge));
-    if picture.catalog.object_stores().any(|store| !store.keys.0.is_empty()) {
-        work.push(Work::Keys);
+    tasks.extend(inventory::is_wanted(view).then_some(Task::Inventory));
+    tasks.extend(sharing::merges(view).then_some(Task::MergePacks));
+    if view.catalog.object_stores().any(|store| !store.keys.0.is_empty()) {
+        tasks.push(Task::DataKeys);
     }
-    work
+    tasks
 }
 
-/// Does it, until it is done or for another node to do. It reads and compresses megabytes at a time: not for a thread that requests need.
-pub async fn run(here: &impl Environment, work: Work) {
-    match work {
-        Work::Upload(table) => {
-            let upload = here.shared().state::<Archives>().begin(table);
-            // IMPORTANT: they end together. One that went on alone would keep the task from being begun anew.
-            select(pin!(packs::run(here, &upload)), pin!(bases::run(here, &upload))).await;
-        }
-        Work::Restore(partition) => restore::run(here, partition).await,
-        Work::Backup(id) => backups::complete(here, id).await,
-        Work::Housekeeping => housekeeping::run(here).await,
-        Work::Inventory => inventory::run(here).await,
-        Work::Merge => sharing::merge(here).await,
-        Work::Keys => stores::keep_keys(here).await,
-    }
+/// Uploads the partitions of a table that are led here.
+pub(crate) async fn upload(env: &impl Environment, table: TableId) {
+    let upload = env.shared().state::<Archives>().begin(table);
+    // IMPORTANT: they end together. One that went on alone would keep the task from being begun anew.
+    select(pin!(packs::run(env, &upload)), pin!(bases::run(env, &upload))).await;
+}
+
+/// Reports that a task cannot keep a table or a store in order.
+fn housekeeping_failed(env: &impl Environment, task: Task, about: &str, why: String) {
+    let is_first = task.failed(env, &format!("{about}: {why}"));
+    env.note(Observation::HousekeepingFailed { about: about.to_owned(), why, is_first });
 }

@@ -20,6 +20,8 @@ pub(crate) mod remote;
 pub(crate) mod route;
 pub(crate) mod settings;
 pub(crate) mod shared;
+pub(crate) mod status;
+pub(crate) mod task;
 pub mod throughput;
 pub(crate) mod unfinished;
 

@@ -8,14 +8,14 @@ use stator_operation::ItemCommand;
 use stator_replica::expiry;
 
 use crate::base::route::write;
-use crate::{Environment, Observation};
+use crate::{Environment, Observation, Task};
 
 /// Intervals between two searches for all expired items. The searches in between find only those that have expired since: what was
 /// deleted slows a search down for a while.
 const INTERVALS_TO_FULL_SEARCH: u32 = 4;
 
 /// Deletes what has expired, for ever.
-pub async fn run(here: &impl Environment) {
+pub(crate) async fn run(here: &impl Environment) {
     let interval = here.settings().intervals.expiry;
     let (mut since, mut all_at) = (Expiry::default(), here.now());
     loop {
@@ -40,7 +40,10 @@ pub async fn expire_since(here: &impl Environment, since: Expiry, now: UnixMilli
         let deletes = commands.into_iter().map(|command| write(here, command.into()));
         for result in here.all(deletes.collect()).await {
             match result {
-                Ok(written) if written.attributes().is_some() => here.note(Observation::Expired),
+                Ok(written) if written.attributes().is_some() => {
+                    Task::Expiry.update(here, |status| status.done += 1);
+                    here.note(Observation::Expired);
+                }
                 Ok(_) => {}
                 // The node is overloaded, or does not lead any more: the leader finds it again.
                 Err(_) => is_done = false,

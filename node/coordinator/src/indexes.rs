@@ -13,26 +13,26 @@ use stator_store::Engine;
 use crate::base::consumer::{Consumer, consume};
 pub use crate::base::feeds::take;
 use crate::base::feeds::{deliver, readable};
-use crate::{Environment, Observation, replica};
+use crate::base::leads;
+use crate::{Environment, Observation, Task, replica};
 
 /// How long a child waits for a newer catalog before it looks again anyway.
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
 /// How long a busy node collects changes for the next feed: each feed takes an entry and a sync, however little it has.
 const BUSY_PAUSE: Duration = Duration::from_millis(3);
 
-/// The partitions that are led here, with each index that they feed.
-pub fn to_feed(picture: &Published) -> Vec<(Arc<ReplicaHandle>, TableId)> {
-    let mut feeds = Vec::new();
+/// A task for each partition that is led here, and each index of its table.
+pub(crate) fn tasks(view: &Published) -> Vec<Task> {
+    let mut tasks = Vec::new();
     // Of thousands of tables few have indexes, and this is asked whenever anything changes.
-    for table in picture.catalog.tables().filter(|table| !table.global_indexes.is_empty()) {
-        let partitions = picture.catalog.partitions_of(table.id).iter();
-        let here = partitions.filter_map(|partition| picture.replicas.get(&partition.id));
-        for handle in here.filter(|handle| handle.is_serving()) {
-            let indexes = table.global_indexes.iter();
-            feeds.extend(indexes.map(|index| (Arc::clone(handle), index.id)));
+    for table in view.catalog.tables().filter(|table| !table.global_indexes.is_empty()) {
+        let partitions = view.catalog.partitions_of(table.id).iter().map(|it| it.id);
+        for partition in partitions.filter(|id| leads(view, *id)) {
+            tasks.extend(table.global_indexes.iter().map(|index| Task::Feed(partition, index.id)));
         }
     }
-    feeds
+    tasks.sort();
+    tasks
 }
 
 /// The partitions of a table that have a replica here, each with the last change that this has applied.
@@ -62,7 +62,8 @@ pub fn has_fed(
 }
 
 /// Feeds an index a partition's changes, as long as that is led here and the index is there.
-pub async fn feed(here: &impl Environment, handle: Arc<ReplicaHandle>, index: TableId) {
+pub(crate) async fn feed(here: &impl Environment, partition: PartitionId, index: TableId) {
+    let Some(handle) = replica(here, partition) else { return };
     let feeding = Feeding { index, at_once: here.settings().fed_at_once };
     consume(here, &handle, &feeding).await;
 }
@@ -118,9 +119,13 @@ impl Consumer for Feeding {
     async fn hand_out(&self, here: &impl Environment, handle: &ReplicaHandle, feed: Feed) -> bool {
         let oldest = feed.changes.iter().find_map(|change| change.at);
         let has_room = feed.changes.len() < self.at_once;
+        let (task, changes) = (Task::Feed(handle.partition(), self.index), feed.changes.len());
+        task.update(here, |status| status.behind_since = oldest.map(Timestamp::millis));
         if !may_feed(here, handle).await || !deliver(here, handle, feed).await {
             return false;
         }
+        task.succeeded(here);
+        task.update(here, |it| (it.done, it.behind_since) = (it.done + changes as u64, None));
         if let Some(oldest) = oldest {
             let after = here.wall().0.saturating_sub(oldest.millis().0);
             here.note(Observation::IndexFed(Duration::from_millis(after)));

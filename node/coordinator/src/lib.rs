@@ -28,6 +28,7 @@ pub mod serve;
 pub mod sidecars;
 pub mod splits;
 pub mod tables;
+pub mod tasks;
 pub mod transactions;
 pub mod transfer;
 pub mod upkeep;
@@ -40,9 +41,11 @@ pub use base::local::{agreed, committed, replica};
 pub(crate) use base::local::{look_up, submit};
 pub use base::observation::{Observation, SplitCause};
 pub use base::settings::{
-    ArchiveSettings, Intervals, RegionSettings, Settings, TransactionSettings,
+    ArchiveSettings, Intervals, PARTITION_BYTES, RegionSettings, Settings, TransactionSettings,
+    TransferSettings,
 };
 pub use base::shared::Shared;
+pub use base::task::{Task, Thread};
 pub use base::{held, loads, throughput};
 pub use stator_route::Leaders;
 

@@ -17,18 +17,18 @@ mod merge;
 mod message;
 mod progress;
 mod protection;
-mod round;
+pub(crate) mod round;
 mod settings;
-mod ship;
+pub(crate) mod ship;
 mod state;
-mod sweep;
+pub(crate) mod sweep;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use stator_catalog::FeatureLevel;
-use stator_model::{NodeId, PartitionId, RegionId, RemoteCluster, TableId};
+use stator_model::{NodeId, PartitionId, RemoteCluster};
 use stator_replica::Published;
 
 pub(crate) use self::members::{set_members, update_replicas};
@@ -36,47 +36,27 @@ use self::message::{Answer, Asked, Inquiry, Request, open, seal};
 pub(crate) use self::progress::progress;
 pub(crate) use self::protection::check_removal;
 pub use self::state::{Backlog, Regions};
-use crate::Environment;
 use crate::base::remote::misunderstood;
+use crate::{Environment, Task};
 
 /// How long another region may take to answer a question of few bytes.
 const ANSWER_TIME: Duration = Duration::from_secs(3);
 
-/// Something that a node does for as long as it leads. There is one task for each.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Work {
-    /// Ships the writes of a partition of a table to a member.
-    Ship(TableId, PartitionId, RegionId),
-    /// Keeps the members of a table in agreement.
-    Rounds(TableId),
-    /// Drops the tombstones of all partitions that are led here.
-    Sweep,
-}
-
-/// All that a node has to do now.
-pub fn to_do(picture: &Published) -> Vec<Work> {
-    let leads = |id: &PartitionId| picture.replicas.get(id).is_some_and(|it| it.is_serving());
-    let mut work = Vec::from_iter(picture.catalog.replicated_tables().next().map(|_| Work::Sweep));
-    for table in picture.catalog.replicated_tables() {
+/// What this node has to do for global tables now.
+pub(crate) fn tasks(view: &Published) -> Vec<Task> {
+    let leads = |id: &PartitionId| view.replicas.get(id).is_some_and(|it| it.is_serving());
+    let mut tasks =
+        Vec::from_iter(view.catalog.replicated_tables().next().map(|_| Task::Tombstones));
+    for table in view.catalog.replicated_tables() {
         let Some(members) = table.global() else { continue };
-        work.extend(leads(&PartitionId::CATALOG).then_some(Work::Rounds(table.id)));
-        let partitions =
-            picture.catalog.partitions_of(table.id).iter().flat_map(|it| it.with_child());
+        tasks.extend(leads(&PartitionId::CATALOG).then_some(Task::Members(table.id)));
+        let partitions = view.catalog.partitions_of(table.id).iter().flat_map(|it| it.with_child());
         for partition in partitions.filter(leads) {
             let peers = members.peers().filter(|(_, member, _)| member.receives());
-            work.extend(peers.map(|(peer, ..)| Work::Ship(table.id, partition, peer)));
+            tasks.extend(peers.map(|(peer, ..)| Task::Ship(table.id, partition, peer)));
         }
     }
-    work
-}
-
-/// Does it, until it is done or for another node to do.
-pub async fn run(here: &impl Environment, work: Work) {
-    match work {
-        Work::Ship(table, partition, peer) => ship::run(here, (table, peer, partition)).await,
-        Work::Rounds(table) => round::run(here, table).await,
-        Work::Sweep => sweep::run(here).await,
-    }
+    tasks
 }
 
 /// Answers a node of another cluster, which has proven that it is of this one.

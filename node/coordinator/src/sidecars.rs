@@ -8,8 +8,8 @@ use std::sync::OnceLock;
 use stator_protocol::sidecar::{Hints, Mode};
 
 pub use self::routes::{cluster_id, routes};
-pub(crate) use self::subscribers::WATCHED;
-pub use self::subscribers::{Subscribers, Subscription, drop_old_watches};
+pub use self::subscribers::{Subscribers, Subscription};
+pub(crate) use self::subscribers::{WATCHED, drop_old_watches};
 
 /// What a sidecar asks for beside a request, and what it gets beside the answer.
 #[derive(Debug)]

@@ -15,13 +15,14 @@ use stator_model::{PartitionId, TableDescription, planted};
 use stator_replica::split::{self, Distribution};
 use stator_replica::{Event, Published, ReplicaHandle, feed};
 
-use crate::Environment;
 use crate::base::feeds;
 use crate::base::orders::NodeOrder;
+use crate::{Environment, Task, replica};
 
 mod due;
 
-pub use self::due::{max_bytes, watch};
+pub use self::due::max_bytes;
+pub(crate) use self::due::watch;
 
 /// How long a step has to show before it is taken again.
 const AGAIN_AFTER: Duration = Duration::from_millis(100);
@@ -48,14 +49,16 @@ fn next_step(
     Some((step, Arc::clone(catalog.table(&record.table)?)))
 }
 
-/// The partitions that are led here and have something to do for a split.
-pub fn to_split(picture: &Published) -> Vec<Arc<ReplicaHandle>> {
-    let here = picture.catalog.unfinished_splits().filter_map(|id| picture.replicas.get(&id));
-    here.filter(|handle| next_step(&picture.catalog, handle).is_some()).cloned().collect()
+/// A task for each partition that is led here and has something to do for a split.
+pub(crate) fn tasks(view: &Published) -> Vec<Task> {
+    let held = view.catalog.unfinished_splits().filter_map(|id| view.replicas.get(&id));
+    let due = held.filter(|handle| next_step(&view.catalog, handle).is_some());
+    due.map(|handle| Task::Split(handle.partition())).collect()
 }
 
 /// Does what a partition has to do for its split, as long as it is led here.
-pub async fn carry_out(here: &impl Environment, parent: Arc<ReplicaHandle>) {
+pub(crate) async fn carry_out(here: &impl Environment, parent: PartitionId) {
+    let Some(parent) = replica(here, parent) else { return };
     while let Some((step, table)) = here.view(|picture| next_step(&picture.catalog, &parent)) {
         let done = match step {
             SplitStep::Cut(planned) => cut(here, &parent, planned).await,

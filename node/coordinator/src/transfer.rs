@@ -6,25 +6,23 @@
 //!
 //! A job whose store fails is tried again and again, and is FAILED after a day without progress.
 
-use std::collections::BTreeMap;
-use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::StreamExt as _;
-use futures_util::future::{Either, select};
-use futures_util::stream::FuturesUnordered;
 use stator_archive::BucketError;
 use stator_catalog::{Command, JobCommand, Outcome};
 use stator_model::PartitionId;
-use stator_model::transfer::{Ending, Job, JobId, Progress, Task};
+use stator_model::transfer::{Ending, Job, JobId, Progress, Task as JobKind};
 use stator_operation::Reply;
 use stator_operation::transfer::{self, Occasion, Start};
 use stator_protocol::ApiError;
+use stator_replica::Published;
+use tokio::sync::Semaphore;
 
 use crate::archive::StoreError;
 use crate::base::catalog::{self, NotMade};
-use crate::{DEADLINE, Environment, Observation, leader_of};
+use crate::base::{Backoff, leads};
+use crate::{DEADLINE, Environment, Observation, Task, leader_of};
 
 mod bad_rows;
 mod completeness;
@@ -35,12 +33,8 @@ mod rights;
 
 /// Jobs that are worked on at one time. Each may hold some 100 MB; the others wait, the oldest first.
 const AT_ONCE: usize = 4;
-/// How often jobs are looked for while the catalog does not change.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// The longest pause between two attempts.
-const LONGEST_PAUSE: Duration = Duration::from_secs(60);
-/// How long a job may make no progress.
-const PATIENCE: Duration = Duration::from_secs(24 * 60 * 60);
+/// The first pause between two attempts, and the longest.
+const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
 /// How often records are looked at that may have had their time.
 const EXPIRE_EVERY: Duration = Duration::from_secs(600);
 
@@ -94,72 +88,73 @@ impl From<StoreError> for Stop {
     }
 }
 
-/// Since when the attempts of a job have stopped at the same part.
-struct Stalled {
-    parts: u32,
-    since: Duration,
-    until: Duration,
-}
+/// The turns of jobs.
+struct Turns(Semaphore);
 
-/// Does all jobs while the catalog is led here, for ever. It parses and compresses megabytes at a time: not for a thread that requests
-/// or uploads need.
-pub async fn run(here: &impl Environment) {
-    let mut attempts = FuturesUnordered::new();
-    let (mut running, mut stalled) = (Vec::new(), BTreeMap::<JobId, Stalled>::new());
-    let mut expired = here.now();
-    loop {
-        let (jobs, now) = (to_do(here), here.now());
-        stalled.retain(|id, _| jobs.iter().any(|job| job.id == *id));
-        for job in &jobs {
-            let known = stalled.get(&job.id).filter(|it| it.parts == job.progress.parts);
-            let is_due = known.is_none_or(|it| it.until <= now);
-            if is_due && running.len() < AT_ONCE && !running.contains(&job.id) {
-                running.push(job.id);
-                let is_last = known.is_some_and(|it| now - it.since >= PATIENCE);
-                attempts.push(attempt(here, job.id, is_last));
-            }
-        }
-        if attempts.is_empty() {
-            if now - expired >= EXPIRE_EVERY {
-                expired = now;
-                expire(here).await;
-            }
-            here.changed(LOOK_EVERY).await;
-        } else if let Either::Left((Some((id, parts)), _)) =
-            select(attempts.next(), pin!(here.changed(LOOK_EVERY))).await
-        {
-            running.retain(|other| *other != id);
-            let now = here.now();
-            let since = stalled.get(&id).filter(|it| it.parts == parts).map_or(now, |it| it.since);
-            let until = now + (now - since).clamp(LOOK_EVERY, LONGEST_PAUSE);
-            stalled.insert(id, Stalled { parts, since, until });
-        }
+impl Default for Turns {
+    fn default() -> Self {
+        Self(Semaphore::new(AT_ONCE))
     }
 }
 
-fn to_do(here: &impl Environment) -> Vec<Arc<Job>> {
-    let jobs: Vec<_> = here.view(|picture| picture.catalog.jobs_under_way().cloned().collect());
-    let is_led_here = || leader_of(here, PartitionId::CATALOG) == Some(here.id());
-    if jobs.is_empty() || is_led_here() { jobs } else { Vec::new() }
+/// A task for each job that is under way, the oldest first, if the catalog is led here.
+pub(crate) fn tasks(view: &Published) -> Vec<Task> {
+    let jobs = view.catalog.jobs_under_way().map(|job| Task::Job(job.id));
+    let expire = view.catalog.jobs().next().map(|_| Task::ExpireJobs);
+    jobs.chain(expire).filter(|_| leads(view, PartitionId::CATALOG)).collect()
 }
 
-async fn expire(here: &impl Environment) {
-    let is_due = |job: &Arc<Job>| job.expires().is_some_and(|at| at <= here.wall());
-    if here.view(|picture| picture.catalog.jobs().any(is_due)) {
-        // Other nodes are refused. The leader looks again.
-        let _ = catalog::propose(here, Command::Job(JobCommand::Expire)).await;
+/// Makes attempts until the job has ended, or the catalog is led elsewhere.
+pub(crate) async fn run(env: &impl Environment, id: JobId) {
+    let under_way = || {
+        env.view(|view| {
+            let job = view.catalog.job(id).filter(|job| job.end.is_none());
+            job.filter(|_| leads(view, PartitionId::CATALOG)).map(|job| job.progress.parts)
+        })
+    };
+    let patience = env.settings().transfer.patience;
+    let mut backoff = Backoff::between(PAUSES.0, PAUSES.1);
+    // At which part attempts stop, and since when.
+    let mut stalled: Option<(u32, Duration)> = None;
+    loop {
+        let turn = env.shared().state::<Turns>().0.acquire().await;
+        let Some(before) = under_way() else { return };
+        let is_last =
+            stalled.is_some_and(|(at, since)| at == before && env.now() - since >= patience);
+        let parts = attempt(env, id, is_last).await;
+        drop(turn);
+        if under_way().is_none() {
+            return;
+        }
+        if stalled.is_none_or(|(at, _)| at != parts) {
+            stalled = Some((parts, env.now()));
+            backoff.reset();
+        }
+        backoff.wait(env).await;
+    }
+}
+
+/// Has the catalog delete the old records of jobs, for as long as that is wanted here.
+pub(crate) async fn expire(env: &impl Environment) {
+    while env.view(|view| tasks(view).contains(&Task::ExpireJobs)) {
+        env.sleep(EXPIRE_EVERY).await;
+        let is_due = |job: &Arc<Job>| job.expires().is_some_and(|at| at <= env.wall());
+        if env.view(|view| view.catalog.jobs().any(is_due)) {
+            // If that fails, it is found again.
+            let _ = catalog::propose(env, Command::Job(JobCommand::Expire)).await;
+        }
     }
 }
 
 /// Works on a job until it ends or is stopped, and returns how many parts are done. If it `is_last`, a problem ends the job.
-async fn attempt(here: &impl Environment, id: JobId, is_last: bool) -> (JobId, u32) {
+async fn attempt(here: &impl Environment, id: JobId, is_last: bool) -> u32 {
     let is_current = catalog::catch_up(here, here.now() + DEADLINE).await;
     let job = here.view(|picture| picture.catalog.job(id).cloned());
-    let Some(job) = job.filter(|job| is_current && job.end.is_none()) else { return (id, 0) };
+    let Some(job) = job.filter(|job| is_current && job.end.is_none()) else { return 0 };
     let mut noted = Noting { id, progress: job.progress.clone() };
     let stopped = match &job.task {
-        Task::Export(export) => export::run(here, &job, *export, &mut noted).await,
-        Task::Import(import) => import::run(here, &job, import, &mut noted).await,
+        JobKind::Export(export) => export::run(here, &job, *export, &mut noted).await,
+        JobKind::Import(import) => import::run(here, &job, import, &mut noted).await,
     };
     let ending = match stopped {
         Ok(()) | Err(Stop::Later) => None,
@@ -168,10 +163,9 @@ async fn attempt(here: &impl Environment, id: JobId, is_last: bool) -> (JobId, u
             Some(Ending::failed("InternalServerError", format!("No progress for a day: {problem}")))
         }
         Err(Stop::Problem(problem)) => {
-            here.note(Observation::JobWaits {
-                arn: transfer::job_arn(&job, here.service()),
-                problem,
-            });
+            let (arn, is_first) =
+                (transfer::job_arn(&job, here.service()), Task::Job(id).failed(here, &problem));
+            here.note(Observation::JobWaits { arn, problem, is_first });
             None
         }
     };
@@ -179,7 +173,7 @@ async fn attempt(here: &impl Environment, id: JobId, is_last: bool) -> (JobId, u
         // If that is refused, the next attempt finds out why.
         let _ = noted.end(here, noted.progress.clone(), ending).await;
     }
-    (id, noted.progress.parts)
+    noted.progress.parts
 }
 
 /// The progress of a job as the catalog has it.
@@ -213,6 +207,10 @@ impl Noting {
             return Err(Stop::Later);
         };
         self.progress = job.progress.clone();
+        Task::Job(self.id).succeeded(here);
+        if let JobKind::Export(_) = job.task {
+            Task::Job(self.id).update(here, |status| status.done = job.progress.items);
+        }
         Ok(())
     }
 }
@@ -244,7 +242,7 @@ mod tests {
             requester: None,
             table,
             place: Place { bucket: "lake".to_owned(), owner: None, prefix: None },
-            task: Task::Export(Export { format, extent, is_typed: true, is_timed: true }),
+            task: JobKind::Export(Export { format, extent, is_typed: true, is_timed: true }),
             progress: Progress::default(),
             end: None,
         };

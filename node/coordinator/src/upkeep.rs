@@ -32,7 +32,7 @@ const UNREADABLE: &str = "a partition's records cannot be read";
 type Held = (Arc<ReplicaHandle>, Arc<TableDescription>);
 
 /// Keeps all records here in order, for ever.
-pub async fn run(here: &impl Environment) {
+pub(crate) async fn run(here: &impl Environment) {
     let interval = here.settings().intervals.upkeep;
     let relieve_every = interval.min(RELIEVE_EVERY);
     let (mut pause, mut is_nearly_full, mut given_back) = (interval, false, here.now());

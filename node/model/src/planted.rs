@@ -295,6 +295,14 @@ defects! {
     /// A sidecar sends a write again whose answer was lost.
     UnknownWriteRepeated,
 
+    // Background tasks.
+    /// An export that is interrupted goes on with the last item of its last file.
+    ExportRepeatsItem,
+    /// An import that is interrupted goes on a row too late.
+    ImportSkipsRow,
+    /// A partition counts as too large whatever its size.
+    SmallPartitionSplit,
+
     // Throughput.
     /// A bank keeps half of the units that it grants, and grants them again.
     GrantedTwice,

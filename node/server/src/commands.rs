@@ -16,6 +16,7 @@ pub(crate) mod recover;
 mod regions;
 mod show;
 mod target;
+mod tasks;
 
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -48,8 +49,8 @@ pub(crate) fn run(options: &Admin) -> ExitCode {
         Ok(target) => target,
         Err(error) => return fail(&error, EXIT_FAILED),
     };
-    let commands = AdminCli { client, target, json: options.json };
-    match runtime.block_on(commands.answer_by_name(&options.command)) {
+    let cli = AdminCli { client, target, json: options.json };
+    match runtime.block_on(cli.answer_by_name(&options.command)) {
         Ok(code) => code,
         Err(error) => fail(&error, EXIT_FAILED),
     }
@@ -98,7 +99,14 @@ impl AdminCli {
         match command {
             AdminCommand::Status => {
                 let (status, nodes) = (self.client.status().await?, self.client.nodes().await?);
-                self.show(&status, || show::status(&status, &nodes.nodes, clock::wall()));
+                // A node of an earlier version does not list them.
+                let failing = self.client.tasks().await.map(|all| tasks::failing(&all));
+                let failing = failing.unwrap_or_default();
+                self.show(&status, || show::status(&status, &nodes.nodes, failing, clock::wall()));
+            }
+            AdminCommand::Tasks => {
+                let all = self.client.tasks().await?;
+                self.show(&all, || tasks::table(&all));
             }
             AdminCommand::Nodes => {
                 let nodes = self.client.nodes().await?;

@@ -16,6 +16,7 @@ mod sidecar;
 mod statements;
 mod store;
 mod subscribers;
+mod tasks;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,6 +39,7 @@ pub(crate) use self::sidecar::SidecarMetrics;
 pub(crate) use self::statements::StatementPlans;
 pub(crate) use self::store::StoreMetrics;
 pub(crate) use self::subscribers::register_subscribers;
+pub(crate) use self::tasks::TaskMetrics;
 use crate::slow::Slow;
 
 /// Upper bounds in seconds: from a cached read to the longest that a client waits.

@@ -9,8 +9,8 @@
 
 mod answer;
 mod ask;
+mod background;
 mod busy;
-mod by_itself;
 mod call_message;
 pub mod data_dir;
 mod disk;
@@ -35,7 +35,8 @@ use std::time::Duration;
 use stator_archive::Scratch;
 use stator_catalog::Catalog;
 use stator_coordinator::{
-    ArchiveSettings, Intervals, RegionSettings, Settings, Shared, TransactionSettings, leader_of,
+    ArchiveSettings, Intervals, PARTITION_BYTES, RegionSettings, Settings, Shared,
+    TransactionSettings, TransferSettings, leader_of,
 };
 use stator_model::{NodeId, PartitionId, ReplicaId, STREAM_KEPT_MILLIS, StartNumber};
 use stator_operation::transfer::SHORTEST_PERIOD;
@@ -44,8 +45,8 @@ use stator_replica::{Event, Forming, STALENESS, StartError};
 use stator_store::Engine;
 
 use self::ask::Others;
+use self::background::Background;
 use self::busy::Busy;
-use self::by_itself::Background;
 use self::data_dir::DataDir;
 use self::disk::{Disk, SEGMENT_BYTES};
 use self::mailbox::Sender;
@@ -57,7 +58,7 @@ use crate::lines::Lines;
 use crate::manifests::Owners;
 use crate::metrics::{
     ArchiveMetrics, Capacity, EncryptionMetrics, Metrics, NodeMetrics, RegionMetrics,
-    ReplicaMetrics, Replicas, StatementPlans, register_subscribers,
+    ReplicaMetrics, Replicas, StatementPlans, TaskMetrics, register_subscribers,
 };
 use crate::regions::Dialler;
 use crate::{clock, peer, random};
@@ -82,6 +83,8 @@ const SETTINGS: Settings = Settings {
     archive: ArchiveSettings::SERVER,
     transactions: TransactionSettings::SERVER,
     regions: RegionSettings::SERVER,
+    transfer: TransferSettings::SERVER,
+    partition_bytes: PARTITION_BYTES,
     shortest_export: SHORTEST_PERIOD,
 };
 /// The shortest period of an incremental export in `dev`: no test waits for 15 minutes.
@@ -264,6 +267,8 @@ impl Node {
         register_subscribers(&metrics.registry, &shared)?;
         let plans = StatementPlans::new(look.clone(), Arc::clone(&shared))?;
         metrics.registry.register(Box::new(plans))?;
+        let tasks = TaskMetrics::new(look.clone(), Arc::clone(&shared))?;
+        metrics.registry.register(Box::new(tasks))?;
         metrics.registry.register(Box::new(Capacity::new(look, shared.accounts.clone())?))?;
         let node = Self {
             id,

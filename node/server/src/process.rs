@@ -211,7 +211,7 @@ fn dev(options: &Dev) -> Result<(), StartError> {
             .in_account(&options.account);
         let edge = Arc::new(edge.serving_sidecars(Arc::clone(node)));
         regions.map(|port| port.open(node)).transpose().map_err(StartError::Threads)?;
-        node.work_by_itself(node::OwnStore::of(options));
+        node.start_tasks(node::OwnStore::of(options));
         tokio::spawn(async move { manifests.follow(&nodes).await });
         let signal = first_signal(&around.admin).map_err(StartError::Threads)?;
         let open = around.open(Duration::ZERO)?;

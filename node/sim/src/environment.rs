@@ -425,6 +425,8 @@ impl Environment for Surroundings {
             | Observation::RegionTrouble { .. }
             | Observation::JobWaits { .. }
             | Observation::JobDenied { .. }
+            | Observation::TaskFailed { .. }
+            | Observation::TaskRecovered { .. }
             | Observation::PolicyWarning { .. }
             | Observation::Split { .. }
             | Observation::IndexRebuilt { .. }

@@ -4,21 +4,20 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use futures_util::FutureExt as _;
 use stator_admin::api::Command;
 use stator_coordinator::admin::{self, Order};
-use stator_coordinator::archive::{self, Work};
-use stator_coordinator::items::Sent;
-use stator_coordinator::transactions::Finishing;
+use stator_coordinator::items::{self, Sent};
+use stator_coordinator::transactions::{self, Finishing};
 use stator_coordinator::{
-    Environment as _, Rpc, expiry, held, indexes, items, loads, regions, serve, splits, tables,
-    throughput, transactions, upkeep,
+    Environment as _, Rpc, Task as Listed, archive, expiry, held, indexes, loads, regions, serve,
+    tables, tasks, throughput, upkeep,
 };
-use stator_model::{Expiry, NodeId, PartitionId, TableId};
+use stator_model::{Expiry, NodeId, TableId};
 use stator_operation::feed::Feed;
 use stator_operation::transaction::Try;
 use stator_operation::{ItemWork, Operation, Reply, Request};
 use stator_protocol::ApiError;
-use stator_replica::ReplicaHandle;
 
 use crate::environment::{About, Surroundings};
 use crate::network::Caller;
@@ -140,6 +139,7 @@ async fn serve(here: Arc<Surroundings>, from: NodeId, question: Rpc, bytes: Byte
         Rpc::Archive => archive::answer(here, &bytes).await,
         Rpc::Regions => regions::answer_node(here, from, bytes).await,
         Rpc::Transactions => transactions::answer(here, &bytes).await,
+        Rpc::Tasks => tasks::answer(here),
         Rpc::Held => held::answer(here, &bytes),
         Rpc::Loads => loads::answer(here, &bytes),
         Rpc::Feed => serve::feed(here, from, bytes).await.encode(),
@@ -162,10 +162,8 @@ pub struct OwnTask {
 /// For what a node does something by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Purpose {
-    /// A partition's changes are fed to an index.
-    Feed(PartitionId, TableId),
-    /// A partition is split.
-    Split(PartitionId),
+    /// A task of the list that servers run.
+    Listed(Listed),
     /// Feeds arrive once more, long after they were sent.
     LateFeeds,
     /// Items that have expired are deleted.
@@ -174,8 +172,6 @@ pub enum Purpose {
     Upkeep,
     /// An operator has asked for something.
     Operator,
-    /// Something is done for the archive.
-    Archive(Work),
     /// The owner of the tables has asked for something.
     Owner,
     /// The items of an attempt are finished.
@@ -184,8 +180,6 @@ pub enum Purpose {
     Abandoned,
     /// Rows of transactions that have had their time are deleted.
     Rows,
-    /// Something is done for a global table.
-    Regions(regions::Work),
     /// Another region has asked for something.
     OtherRegion,
     /// A client writes to a global table, or a sidecar asks for something.
@@ -194,18 +188,51 @@ pub enum Purpose {
 
 impl Purpose {
     /// Whether it goes on when the world is at rest.
-    pub const fn is_endless(self) -> bool {
-        matches!(
-            self,
-            Self::Feed(..)
-                | Self::Archive(
-                    Work::Upload(_)
-                        | Work::Housekeeping
-                        | Work::Keys
-                        | Work::Inventory
-                        | Work::Merge
-                )
-        )
+    pub fn is_endless(self) -> bool {
+        self.has_pace(Pace::Endless)
+    }
+
+    /// Whether it is a task of the list with this pace.
+    pub fn has_pace(self, pace: Pace) -> bool {
+        matches!(self, Self::Listed(task) if Pace::of(task) == pace)
+    }
+}
+
+/// How the simulator runs a task of the list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Pace {
+    /// The world is not at rest until it has ended.
+    Finite,
+    /// It goes on at rest, and changes nothing then.
+    Endless,
+    /// It would never let the world rest. It runs only in `busy` worlds, until they calm down; all worlds also run single rounds of it.
+    Periodic,
+    /// It runs only while clusters are linked, which have a rest of their own.
+    Linked,
+}
+
+impl Pace {
+    /// That of a task.
+    pub const fn of(task: Listed) -> Self {
+        match task {
+            Listed::Split(_) | Listed::Restore(_) | Listed::Backup(_) | Listed::Job(_) => {
+                Self::Finite
+            }
+            Listed::Feed(..)
+            | Listed::Upload(_)
+            | Listed::Housekeeping
+            | Listed::DataKeys
+            | Listed::Inventory
+            | Listed::MergePacks
+            | Listed::ExpireJobs => Self::Endless,
+            Listed::WatchSplits
+            | Listed::Expiry
+            | Listed::Upkeep
+            | Listed::AbandonedTransactions
+            | Listed::TransactionRows
+            | Listed::SidecarWatches => Self::Periodic,
+            Listed::Ship(..) | Listed::Members(_) | Listed::Tombstones => Self::Linked,
+        }
     }
 }
 
@@ -236,24 +263,10 @@ impl OwnTask {
         Self::new(Purpose::Rows, async move { transactions::upkeep::delete_rows(&*here).await })
     }
 
-    /// A feed that begins.
-    pub fn feed(here: Arc<Surroundings>, handle: Arc<ReplicaHandle>, index: TableId) -> Self {
-        let purpose = Purpose::Feed(handle.partition(), index);
-        let feed = async move {
-            indexes::feed(&*here, handle, index).await;
-            false
-        };
-        Self::new(purpose, feed)
-    }
-
-    /// The split of a partition.
-    pub fn split(here: Arc<Surroundings>, parent: Arc<ReplicaHandle>) -> Self {
-        let purpose = Purpose::Split(parent.partition());
-        let split = async move {
-            splits::carry_out(&*here, parent).await;
-            false
-        };
-        Self::new(purpose, split)
+    /// A task of the list, unless it runs.
+    pub fn listed(env: &Arc<Surroundings>, task: Listed) -> Option<Self> {
+        let work = tasks::start(env, task)?;
+        Some(Self::new(Purpose::Listed(task), work.map(|()| false)))
     }
 
     /// Feeds that arrive late, the newest first.
@@ -282,24 +295,6 @@ impl OwnTask {
             false
         };
         Self::new(Purpose::Operator, operate)
-    }
-
-    /// Work for the archive.
-    pub fn archive(here: Arc<Surroundings>, work: Work) -> Self {
-        let run = async move {
-            archive::run(&*here, work).await;
-            false
-        };
-        Self::new(Purpose::Archive(work), run)
-    }
-
-    /// Work for a global table.
-    pub fn regions(here: Arc<Surroundings>, work: regions::Work) -> Self {
-        let run = async move {
-            regions::run(&*here, work).await;
-            false
-        };
-        Self::new(Purpose::Regions(work), run)
     }
 
     /// What the owner of the tables asks for.

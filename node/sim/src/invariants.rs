@@ -9,6 +9,7 @@ pub mod epochs;
 pub mod expiry;
 pub mod garbage;
 pub mod global_indexes;
+pub mod jobs;
 pub mod local_indexes;
 pub mod log_keeps;
 pub mod log_size;

@@ -7,11 +7,13 @@ use stator_catalog::{ArchiveCommand, Command};
 use stator_coordinator::Environment as _;
 use stator_coordinator::archive::backups::{self, BackupOrder};
 use stator_coordinator::archive::{self, Freshness, Source, Wanted, Window};
-use stator_coordinator::tables::propose;
+use stator_coordinator::items::Sent;
+use stator_coordinator::tables::{self, propose};
 use stator_model::{
     GlobalIndex, TableDefinition, TableDescription, TableOwner, TableSettings, UnixMillis,
 };
 use stator_operation::put_item::PutItem;
+use stator_operation::{Operation, Request};
 
 use crate::environment::Surroundings;
 
@@ -32,6 +34,8 @@ pub enum Wish {
     LatePuts(Vec<PutItem>),
     /// Nor this: the time for a round of housekeeping has come.
     Housekeeping,
+    /// An export or an import begins, by a request with this body.
+    Job(Operation, String),
 }
 
 /// What a node has said of the archive.
@@ -69,6 +73,7 @@ impl Wish {
             }
             Self::Restore(wanted, into) => format!("{wanted:?} into {into:?}"),
             Self::LatePuts(puts) => format!("{} late puts", puts.len()),
+            Self::Job(_, body) => body.clone(),
             Self::Housekeeping => "housekeeping".to_owned(),
         }
     }
@@ -98,6 +103,10 @@ impl Wish {
                 if let Some(new) = new {
                     let _ = propose(here, Command::CreateTable(new.into())).await;
                 }
+            }
+            Self::Job(operation, body) => {
+                let request = Request::parse(operation, body.as_bytes()).expect("it is a request");
+                let _ = tables::change(here, request, Sent::new(operation, body.as_bytes())).await;
             }
             Self::Housekeeping => _ = archive::keep_house(here).await,
             Self::LatePuts(puts) => {

@@ -3,6 +3,7 @@
 use stator_replica::{KEEP, LONGEST_ENTRY, REMEMBER};
 
 pub use self::archive::{ArchivePlan, Faults};
+pub use self::busy::BusyPlan;
 pub use self::regions::{RegionsPlan, ReplicationPlan};
 pub use self::sidecars::SidecarsPlan;
 pub use self::transactions::{Step, TransactionPlan};
@@ -10,6 +11,7 @@ use crate::disk::{Aim, Fault, Operation, Phase};
 use crate::random::Random;
 
 mod archive;
+mod busy;
 mod regions;
 mod sidecars;
 mod transactions;
@@ -31,6 +33,8 @@ pub struct Plan {
     pub deletes: bool,
     /// An operator asks for a split in one of so many steps, if ever.
     pub splits: Option<u64>,
+    /// `None`: nodes run no periodic task on their own, and there are no exports and imports.
+    pub busy: Option<BusyPlan>,
     /// How often nodes die before the end.
     pub lives: u64,
     /// Steps of a life at most.
@@ -229,6 +233,7 @@ impl Plan {
             lives: 0,
             steps: 300,
             splits: None,
+            busy: None,
             clock_jumps: false,
             pressure: self.pressure * u64::from(random.chance(1, 4)),
             weather: Weather { trouble: self.weather.trouble.min(1), ..self.weather },
@@ -274,6 +279,7 @@ impl Plan {
             repair_after: None,
             clock_jumps: random.chance(1, 3),
             splits: random.chance(1, 2).then(|| random.within(30, 200)),
+            busy: None,
             steer: None,
             views: 0,
             archive: None,

@@ -4,7 +4,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use stator_coordinator::{
-    ArchiveSettings, Intervals, RegionSettings, Settings, TransactionSettings,
+    ArchiveSettings, Intervals, PARTITION_BYTES, RegionSettings, Settings, TransactionSettings,
+    TransferSettings,
 };
 use stator_replica::STALENESS;
 
@@ -29,6 +30,8 @@ const SETTINGS: Settings = Settings {
     archive: ArchiveSettings::SERVER,
     transactions: TransactionSettings::SERVER,
     regions: RegionSettings::SERVER,
+    transfer: TransferSettings::SERVER,
+    partition_bytes: PARTITION_BYTES,
 };
 
 /// See the module. All nodes share it with the world.
@@ -50,6 +53,10 @@ impl Tuning {
         if let Some(plan) = plan.replication {
             (troubled.regions, troubled.changes_kept) = (plan.settings, plan.changes_kept);
             troubled.fed_at_once = plan.shipped_at_once;
+        }
+        if let Some(plan) = plan.busy {
+            (troubled.intervals, troubled.transfer) = (plan.intervals, plan.transfer);
+            troubled.partition_bytes = plan.partition_bytes;
         }
         let mut calm = troubled;
         if let Some(plan) = plan.archive {

@@ -10,6 +10,7 @@
 //! ```
 
 mod archive;
+mod busy;
 mod calls;
 mod days;
 mod lists;
@@ -40,7 +41,7 @@ use self::weights::Weights;
 use crate::client::{self, Call};
 use crate::history::History;
 use crate::invariants::transactions::Log;
-use crate::invariants::{agreement, epochs, members, names, registers, staleness};
+use crate::invariants::{agreement, epochs, jobs, members, names, registers, staleness};
 use crate::linear::Moment;
 use crate::network::Network;
 use crate::node::Node;
@@ -77,6 +78,9 @@ pub struct World<'a> {
     names: names::Watch,
     epochs: epochs::Watch,
     staleness: staleness::Watch,
+    jobs: jobs::Watch,
+    /// Whether there is room for more partitions.
+    may_split: bool,
     /// `None`: no table is archived.
     archived: Option<Archived>,
     /// `None`: there is no other cluster.
@@ -153,6 +157,8 @@ impl<'a> World<'a> {
             epochs: epochs::Watch::default(),
             staleness: staleness::Watch::default(),
             archived: plan.archive.map(|archive| Archived::new(archive, cluster, &mut random)),
+            jobs: jobs::Watch::default(),
+            may_split: true,
             region: None,
             away: BTreeSet::new(),
             writes: 0,
@@ -244,6 +250,7 @@ impl<'a> World<'a> {
                 self.split();
             }
             self.trouble_archive()?;
+            self.ask_for_job();
             let turn = self.draw_turn();
             match self.take_turn(turn, true) {
                 Ok(()) => self.stopped_if_hit()?,

@@ -31,7 +31,7 @@ them, never a release. `make planted` arms one after the other and runs the simu
 
 The last column names the run and its seed: a single node, a cluster, nodes that are forming a cluster, the units of a
 table, clusters in several regions, or a cluster with sidecars.
-`archived` runs have archived tables, `contended` runs little but transactions, and `plain` runs no transactions.
+`archived` runs have archived tables, `busy` runs also exports, imports and all periodic tasks, `contended` runs little but transactions, and `plain` runs no transactions.
 `stopped` means that the node ended itself, by a check of its own, although nothing had failed; `panic` that an
 assertion in it did not hold; `replies` that a client got what cannot be; `forming` that there were two clusters, or
 none; `units` that a table got too many, or too few. Every other check is explained in the file of its name in
@@ -54,19 +54,23 @@ enum World {
     PlainCluster,
     ArchivedNode,
     ArchivedCluster,
+    BusyNode,
+    BusyCluster,
     Regions,
     Sidecars,
 }
 
 impl World {
     /// All of them; those first that take least.
-    const ALL: [Self; 12] = [
+    const ALL: [Self; 14] = [
         Self::Forming,
         Self::Units,
         Self::Node,
         Self::ArchivedNode,
         Self::Cluster,
         Self::ArchivedCluster,
+        Self::BusyNode,
+        Self::BusyCluster,
         Self::ContendedNode,
         Self::ContendedCluster,
         Self::PlainNode,
@@ -87,6 +91,8 @@ impl World {
             Self::PlainCluster => "plain-cluster",
             Self::ArchivedNode => "archived-node",
             Self::ArchivedCluster => "archived-cluster",
+            Self::BusyNode => "busy-node",
+            Self::BusyCluster => "busy-cluster",
             Self::Regions => "regions",
             Self::Sidecars => "sidecars",
         }
@@ -103,6 +109,8 @@ impl World {
             Self::PlainCluster => Some(Plan::plain_cluster(seed)),
             Self::ArchivedNode => Some(Plan::archived(seed)),
             Self::ArchivedCluster => Some(Plan::archived_cluster(seed)),
+            Self::BusyNode => Some(Plan::busy(seed)),
+            Self::BusyCluster => Some(Plan::busy_cluster(seed)),
         }
     }
 }

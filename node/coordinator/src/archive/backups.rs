@@ -22,7 +22,7 @@ use super::status::{Ask, ask_all, ask_until};
 use super::{Store, StoreError, store};
 use crate::base::catalog::{NotMade, propose};
 use crate::base::{Backoff, agreed, leads};
-use crate::{Environment, Observation};
+use crate::{Environment, Observation, Task};
 
 /// How long the partitions are waited for at one time.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -95,8 +95,8 @@ impl From<StoreError> for Delay {
 }
 
 /// Takes a backup further until it is available or has failed, or another node leads the catalog.
-pub(super) async fn complete(here: &impl Environment, id: BackupId) {
-    let (mut backoff, mut is_first) = (Backoff::default(), true);
+pub(crate) async fn complete(here: &impl Environment, id: BackupId) {
+    let (mut backoff, task) = (Backoff::default(), Task::Backup(id));
     while let Some(backup) = here.view(|picture| {
         picture.catalog.backup(id).filter(|_| leads(picture, PartitionId::CATALOG)).cloned()
     }) {
@@ -113,7 +113,10 @@ pub(super) async fn complete(here: &impl Environment, id: BackupId) {
         });
         let is_late = agreed(here).0 >= id.created.0 + LAST_WAIT_MILLIS;
         let given_up = match step {
-            Ok(()) => continue,
+            Ok(()) => {
+                task.succeeded(here);
+                continue;
+            }
             Err(Delay::NoStore(why)) if is_deleted => BackupState::Failed(why),
             Err(Delay::Failing(_))
                 if is_deleted && is_late && backup.kind == BackupKind::System =>
@@ -125,8 +128,7 @@ pub(super) async fn complete(here: &impl Environment, id: BackupId) {
             }
             Err(delay) => {
                 if let Delay::Failing(why) | Delay::NoStore(why) = delay {
-                    let (table, is_first) =
-                        (backup.table.name.clone(), std::mem::take(&mut is_first));
+                    let (table, is_first) = (backup.table.name.clone(), task.failed(here, &why));
                     here.note(Observation::ArchiveFailed { table, why, is_first });
                 }
                 backoff.wait(here).await;

@@ -10,10 +10,10 @@ use stator_model::{
     Backup, BackupKind, BackupState, DEFAULT_STORE, ObjectStore, PartitionId, TableId, UnixMillis,
 };
 
-use super::{Store, losses, store, stores};
+use super::{Store, housekeeping_failed, losses, store, stores};
 use crate::base::catalog::{catch_up, propose};
 use crate::base::{agreed, leads};
-use crate::{DEADLINE, Environment, Observation};
+use crate::{DEADLINE, Environment, Task};
 
 /// How often it is looked whether a store has new keys.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
@@ -21,7 +21,7 @@ const LOOK_EVERY: Duration = Duration::from_secs(2);
 const FIRST_AFTER: u32 = 6;
 
 /// Keeps house as long as the catalog is led here.
-pub(super) async fn run(here: &impl Environment) {
+pub(crate) async fn run(here: &impl Environment) {
     let every = here.settings().archive.housekeeping_every;
     let (mut due, mut seen) = (here.now() + every / FIRST_AFTER, Vec::<Arc<ObjectStore>>::new());
     while here.view(|picture| leads(picture, PartitionId::CATALOG)) {
@@ -41,7 +41,8 @@ pub(super) async fn run(here: &impl Environment) {
         seen = declared;
         if here.now() >= due {
             let began = here.now();
-            due = began + if keep_house(here).await { every / FIRST_AFTER } else { every };
+            let has_lost = Task::Housekeeping.round(here, keep_house(here)).await;
+            due = began + if has_lost { every / FIRST_AFTER } else { every };
         }
         here.sleep(LOOK_EVERY.min(every)).await;
     }
@@ -95,7 +96,7 @@ async fn keep_store(here: &impl Environment, store: &Store) -> Result<(), Error>
             "object store {other:?} has written to the same place, so nothing is deleted there: give each store its own prefix, then \
              delete object {cluster}/stores/{other}"
         );
-        here.note(Observation::HousekeepingFailed { about: store.declared.name.clone(), why });
+        housekeeping_failed(here, Task::Housekeeping, &store.declared.name, why);
         return Ok(());
     }
     report(here, &store.declared.name, archive.rotate_keys().await);
@@ -175,9 +176,6 @@ pub fn needs(catalog: &Catalog, store: &str, table: TableId, now: UnixMillis) ->
 /// Notes a failure that is about a table or a store.
 fn report(here: &impl Environment, about: &str, outcome: Result<(), Error>) {
     if let Err(error) = outcome {
-        here.note(Observation::HousekeepingFailed {
-            about: about.to_owned(),
-            why: error.to_string(),
-        });
+        housekeeping_failed(here, Task::Housekeeping, about, error.to_string());
     }
 }

@@ -10,9 +10,9 @@ use stator_catalog::{Catalog, FeatureLevel};
 use stator_model::{ClusterId, DEFAULT_STORE, LogIndex, PartitionId, TableStatus};
 use stator_replica::Published;
 
-use super::{Store, store};
+use super::{Store, housekeeping_failed, store};
 use crate::base::leads;
-use crate::{Environment, Observation};
+use crate::{Environment, Task};
 
 const VERSION: u8 = 1;
 /// How often the catalog is compared with what was stored.
@@ -47,7 +47,7 @@ pub(super) fn is_wanted(picture: &Published) -> bool {
 }
 
 /// Stores the inventory when it or the store changes, and now and then in case the bucket has lost it.
-pub(super) async fn run(here: &impl Environment) {
+pub(crate) async fn run(here: &impl Environment) {
     let (mut stored, mut due, mut is_failing) = (None, here.now(), false);
     while here.view(is_wanted) {
         if let Ok(store) = store(here, DEFAULT_STORE) {
@@ -55,9 +55,20 @@ pub(super) async fn run(here: &impl Environment) {
             let current = Some((store.declared.clone(), inventory.clone()));
             if stored != current || here.now() >= due {
                 let outcome = put(here, &store, index, inventory).await;
-                if let Some(error) = outcome.as_ref().err().filter(|_| !is_failing) {
-                    let (about, why) = (DEFAULT_STORE.to_owned(), error.to_string());
-                    here.note(Observation::HousekeepingFailed { about, why });
+                match &outcome {
+                    Ok(_) => Task::Inventory.succeeded(here),
+                    // Its counter is for rounds of an hour.
+                    Err(error) if is_failing => {
+                        _ = Task::Inventory.failed(here, &error.to_string())
+                    }
+                    Err(error) => {
+                        housekeeping_failed(
+                            here,
+                            Task::Inventory,
+                            DEFAULT_STORE,
+                            error.to_string(),
+                        );
+                    }
                 }
                 is_failing = outcome.is_err();
                 stored = current.filter(|_| !is_failing);

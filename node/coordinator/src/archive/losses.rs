@@ -11,9 +11,9 @@ use stator_catalog::{ArchiveCommand, Command, encode_backup};
 use stator_model::{ArchivedTable, Backup, BackupId};
 
 use super::status::{Ask, ask_all};
-use super::{Store, promised_tables, promises};
+use super::{Store, housekeeping_failed, promised_tables, promises};
 use crate::base::catalog::propose;
-use crate::{Environment, Observation};
+use crate::{Environment, Observation, Task};
 
 /// Returns whether it has found a new loss, which may be repaired soon.
 pub(super) async fn look(here: &impl Environment, store: &Store) -> Result<bool, Error> {
@@ -25,10 +25,7 @@ pub(super) async fn look(here: &impl Environment, store: &Store) -> Result<bool,
             Ok(verdict) => verdict,
             Err(error @ Error::Store(_)) => return Err(error),
             Err(error) => {
-                here.note(Observation::HousekeepingFailed {
-                    about: table.name,
-                    why: error.to_string(),
-                });
+                housekeeping_failed(here, Task::Housekeeping, &table.name, error.to_string());
                 continue;
             }
         };

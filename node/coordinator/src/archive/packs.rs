@@ -23,7 +23,7 @@ use super::state::Upload;
 use super::{Store, sharing, store};
 use crate::base::consumer::until_applied;
 use crate::base::{Backoff, agreed};
-use crate::{Environment, Observation, held, within};
+use crate::{Environment, Observation, Task, held, within};
 
 /// How often a note is sent before the next round takes over.
 const ATTEMPTS: usize = 5;
@@ -102,6 +102,9 @@ pub(super) async fn run(here: &impl Environment, upload: &Upload) {
         match outcome {
             Ok(due) => {
                 (upload.state().packs_fail, backoff) = (None, Backoff::default());
+                if upload.state().problem().is_none() {
+                    Task::Upload(upload.table).succeeded(here);
+                }
                 within(here, due.saturating_sub(here.now()), upload.hurry.notified()).await;
             }
             Err(why) => {
@@ -119,7 +122,7 @@ pub(super) fn failed(
     failure: &mut Option<(UnixMillis, String)>,
     why: String,
 ) {
-    let is_first = failure.is_none();
+    let is_first = Task::Upload(table.id).failed(here, &why);
     here.note(Observation::ArchiveFailed { table: table.name.clone(), why: why.clone(), is_first });
     *failure = Some((failure.as_ref().map_or_else(|| agreed(here), |(since, _)| *since), why));
 }

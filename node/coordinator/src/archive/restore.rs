@@ -3,10 +3,8 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
 use stator_archive::Error;
-use stator_catalog::{ArchiveCommand, Command};
-use stator_model::{KeyRange, PartitionId, Restore, TableDescription, TableId, Until};
+use stator_model::{KeyRange, PartitionId, Restore, TableDescription, Until};
 use stator_operation::put_item::PutItem;
 use stator_replica::archive::{note_restored, restored_until};
 use stator_replica::{Event, ReplicaHandle};
@@ -16,7 +14,7 @@ use super::{load, store};
 use crate::archive::Archives;
 use crate::base::orders::{NodeOrder, Report};
 use crate::base::{Backoff, feeds};
-use crate::{Environment, Observation};
+use crate::{Environment, Observation, Task};
 
 /// The replica and its table, while this node has to fill it.
 fn to_fill(
@@ -30,14 +28,14 @@ fn to_fill(
     })
 }
 
-pub(super) async fn run(here: &impl Environment, partition: PartitionId) {
+pub(crate) async fn run(here: &impl Environment, partition: PartitionId) {
     let (mut backoff, mut is_filled, mut reported) = (Backoff::default(), false, None);
     while let Some((handle, table)) = to_fill(here, partition) {
         if !is_filled {
             match fill(here, &handle, &table, &mut reported).await {
                 Ok(is_done) => is_filled = is_done,
                 Err(why) => {
-                    let is_first = reported.is_none();
+                    let is_first = Task::Restore(partition).failed(here, &why);
                     here.note(Observation::RestoreFailed {
                         table: table.name.clone(),
                         why: why.clone(),
@@ -114,10 +112,12 @@ async fn fill(
         if to_fill(here, partition).is_none() {
             return Ok(false);
         }
+        Task::Restore(partition).succeeded(here);
         if reported.take().is_some() {
             report(here, Report::Problem(*table.id.as_bytes(), None)).await;
         }
         let Some(items) = items else { return Ok(true) };
+        Task::Restore(partition).update(here, |status| status.done += items.len() as u64);
         let next = items.last().map(|(location, _)| location.successor());
         let puts =
             items.into_iter().map(|(location, item)| PutItem::restored(table, location, item));

@@ -77,7 +77,7 @@ pub(super) fn merges(picture: &Published) -> bool {
 }
 
 /// Merges them for as long as it has to.
-pub(super) async fn merge(here: &impl Environment) {
+pub(crate) async fn merge(here: &impl Environment) {
     loop {
         let round = store(here, DEFAULT_STORE).map(|it| it.declared.limits.pack_every);
         let every = here.settings().archive.housekeeping_every / MERGES;

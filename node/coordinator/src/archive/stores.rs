@@ -9,10 +9,11 @@ use stator_archive::{Archive, BucketError, Error, Forming, Ownership};
 use stator_model::{ClusterId, DEFAULT_STORE, HashSecret, ObjectStore};
 use tokio::sync::Mutex;
 
+use super::housekeeping_failed;
 use super::sharing::Batches;
 use super::state::lock;
 use crate::archive::Archives;
-use crate::{Environment, Observation};
+use crate::{Environment, Task};
 
 /// How often a node makes sure that no other writes under its ids.
 const CLAIM_EVERY: Duration = Duration::from_secs(60);
@@ -89,16 +90,18 @@ pub fn stores(here: &impl Environment) -> Vec<Arc<ObjectStore>> {
 
 /// Looks for the data keys of this node in their stores, for ever. One that a bucket has lost is only in memory, and would go with
 /// the crash for which the backups were made. A node that has stopped to upload must look, too.
-pub(super) async fn keep_keys(here: &impl Environment) {
+pub(crate) async fn keep_keys(here: &impl Environment) {
     loop {
         here.sleep(CLAIM_EVERY.min(here.settings().archive.housekeeping_every)).await;
-        for declared in stores(here) {
-            let Ok(store) = store(here, &declared.name) else { continue };
-            if let Err(error) = store.archive.keep_key().await {
-                let (about, why) = (store.declared.name.clone(), error.to_string());
-                here.note(Observation::HousekeepingFailed { about, why });
+        let look = async {
+            for declared in stores(here) {
+                let Ok(store) = store(here, &declared.name) else { continue };
+                if let Err(error) = store.archive.keep_key().await {
+                    housekeeping_failed(here, Task::DataKeys, &declared.name, error.to_string());
+                }
             }
-        }
+        };
+        Task::DataKeys.round(here, look).await;
     }
 }
 

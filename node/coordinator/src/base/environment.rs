@@ -157,6 +157,8 @@ pub enum Rpc {
     Transactions,
     /// How far the partitions of a global table have shipped, or to take in what another region knows of its members.
     Regions,
+    /// The status of its tasks.
+    Tasks,
 }
 
 /// There is no answer.

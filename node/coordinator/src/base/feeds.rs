@@ -13,7 +13,10 @@ use stator_route::Leaders as _;
 use tokio::sync::oneshot;
 
 use crate::base::remote::{self, learn};
-use crate::{DEADLINE, Environment, Known, loads, replica, throughput};
+use crate::{DEADLINE, Environment, Known, Task, loads, replica, throughput};
+
+/// So many refusals of a feed are usual while a leader changes.
+const REFUSALS: usize = 10;
 
 /// Whether a partition is led here, and all indexes of its table have all its changes.
 pub(crate) fn has_fed_all(
@@ -67,6 +70,7 @@ pub(crate) async fn deliver(env: &impl Environment, source: &ReplicaHandle, feed
 }
 
 async fn feed_part(env: &impl Environment, source: &ReplicaHandle, feed: Feed) -> Delivered {
+    let task = Task::Feed(feed.source, feed.index);
     let mut delivery = Delivery::new(feed);
     for attempt in 0_usize.. {
         let feed = delivery.next();
@@ -93,6 +97,13 @@ async fn feed_part(env: &impl Environment, source: &ReplicaHandle, feed: Feed) -
             taken
         };
         if taken != Taken::Yes {
+            if attempt >= REFUSALS {
+                let why = format!(
+                    "{} of the index takes no writes: it has no leader, no room or no units",
+                    partition.id
+                );
+                task.retries(env, why);
+            }
             env.sleep(delivery.refused()).await;
         } else if delivery.taken() {
             return Delivered::All;

@@ -91,6 +91,8 @@ pub enum Observation {
         about: String,
         /// Why.
         why: String,
+        /// Whether it is the first failure of its kind since the last success.
+        is_first: bool,
     },
     /// A restore does not go on. It is tried again.
     RestoreFailed {
@@ -107,6 +109,8 @@ pub enum Observation {
         arn: String,
         /// Why.
         problem: String,
+        /// Whether it is the first failure of its kind since the last success.
+        is_first: bool,
     },
     /// An export or an import ends because its caller lacks a right.
     JobDenied {
@@ -141,6 +145,20 @@ pub enum Observation {
         region: String,
         /// What it is, and what happens now.
         what: String,
+    },
+    /// A task has failed, and is retried. The same failure is not reported again.
+    TaskFailed {
+        /// Its kind and its subject.
+        task: String,
+        /// Why.
+        why: String,
+    },
+    /// A task has succeeded after failures.
+    TaskRecovered {
+        /// Its kind and its subject.
+        task: String,
+        /// How many there were.
+        failures: u64,
     },
     /// What a node sent is not understood.
     Misunderstood {

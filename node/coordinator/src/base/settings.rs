@@ -31,8 +31,32 @@ pub struct Settings {
     pub transactions: TransactionSettings,
     /// How often the members of global tables talk, and how long they wait.
     pub regions: RegionSettings,
+    /// How exports and imports are cut into parts.
+    pub transfer: TransferSettings,
+    /// The size above which a partition is split, unless its table names another.
+    pub partition_bytes: u64,
     /// The shortest period of an incremental export.
     pub shortest_export: Duration,
+}
+
+/// The size above which a server splits a partition, unless its table names another.
+pub const PARTITION_BYTES: u64 = 10 << 30;
+
+/// How exports and imports are cut into parts.
+#[derive(Clone, Copy, Debug)]
+pub struct TransferSettings {
+    /// The text of an export's first file. Each next one may have twice as much, so that a small export has progress to keep, too.
+    pub first_file_bytes: usize,
+    /// The rows of an import that are put side by side, at most.
+    pub batch_rows: usize,
+    /// How long a job may make no progress.
+    pub patience: Duration,
+}
+
+impl TransferSettings {
+    /// Those of a server.
+    pub const SERVER: Self =
+        Self { first_file_bytes: 1 << 20, batch_rows: 4096, patience: Duration::from_hours(24) };
 }
 
 /// How a node archives.

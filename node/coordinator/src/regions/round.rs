@@ -52,7 +52,7 @@ struct Rounds {
 }
 
 /// Makes rounds, as long as the table is global and the catalog is led here.
-pub(super) async fn run(here: &impl Environment, id: TableId) {
+pub(crate) async fn run(here: &impl Environment, id: TableId) {
     let every = here.settings().regions;
     let (silent_since, horizon_due) = (BTreeMap::new(), here.now() + every.horizon_every);
     let mut rounds = Rounds { silent_since, horizon_due, target: None, is_last_target: false };

@@ -21,7 +21,7 @@ use super::{ANSWER_TIME, ask};
 use crate::base::consumer::until_applied;
 use crate::base::{Backoff, agreed};
 use crate::regions::Regions;
-use crate::{Environment, Observation, RETRY_AFTER, replica};
+use crate::{Environment, Observation, RETRY_AFTER, Task, replica};
 
 /// Batches under way, at most.
 const UNDER_WAY: u32 = 4;
@@ -36,7 +36,7 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 const UNREADABLE: &str = "the writes for another region cannot be read";
 
 /// Ships until the partition is led elsewhere, or the member gets nothing any more.
-pub(super) async fn run(here: &impl Environment, lane: Lane) {
+pub(crate) async fn run(here: &impl Environment, lane: Lane) {
     let Some(handle) = replica(here, lane.2) else { return };
     while let Some((table, copy)) = wanted(here, &handle, lane) {
         let begin = Source::of(here.engine(), &handle, &table)
@@ -59,6 +59,10 @@ fn wanted(
     let (.., link) = table.global()?.peers().find(|(id, it, _)| *id == peer && it.receives())?;
     let copy = link.copy;
     handle.is_serving().then_some((table, copy))
+}
+
+const fn task((table, peer, partition): Lane) -> Task {
+    Task::Ship(table, partition, peer)
 }
 
 /// How far a lane is.
@@ -105,6 +109,8 @@ async fn ship(here: &impl Environment, handle: &ReplicaHandle, lane: Lane, from:
             here.readable(lane.2, UNREADABLE, counted);
         }
         it.show();
+        let oldest = it.waiting.iter().find_map(|(since, _)| *since);
+        task(lane).update(here, |status| status.behind_since = oldest);
         let has_room = it.waiting.len() < UNDER_WAY as usize;
         let next = async {
             match send_at.checked_sub(here.now()).filter(|left| !left.is_zero()) {
@@ -204,13 +210,17 @@ async fn deliver(
         let answer = ask(here, region, Asked::Shipment(shipment.clone()), limit).await;
         let verdict = answer.as_ref().ok().and_then(|answer| answer.verdict.as_ref());
         let is_done = matches!(verdict, Some(Verdict::Done(_)));
+        let problem = (!is_done)
+            .then(|| answer.as_ref().map_or_else(String::clone, |answer| answer.problem(region)));
         here.shared().state::<Regions>().change(lane, |it| {
             it.is_clock_skewed = matches!(verdict, Some(Verdict::Ahead(_)));
-            it.problem = (!is_done).then(|| {
-                answer.as_ref().map_or_else(String::clone, |answer| answer.problem(region))
-            });
+            it.problem.clone_from(&problem);
         });
-        if is_done {
+        if let Some(problem) = problem {
+            task(lane).retries(here, problem);
+        } else {
+            task(lane).succeeded(here);
+            task(lane).update(here, |status| status.done += writes.len() as u64);
             let waited = oldest.map(|at| agreed(here).0.saturating_sub(at.millis().0));
             here.note(Observation::Shipped(writes.len(), waited.map(Duration::from_millis)));
             return (position, Some(here.now() - began));

@@ -15,7 +15,7 @@ use crate::regions::Regions;
 const GO_ON_AFTER: Duration = Duration::from_millis(50);
 
 /// Sweeps again and again, as long as any table has, or had, members in other regions.
-pub(super) async fn run(here: &impl Environment) {
+pub(crate) async fn run(here: &impl Environment) {
     while here.view(|picture| picture.catalog.replicated_tables().next().is_some()) {
         let led: Vec<_> = here.view(|picture| {
             let led = picture.led().filter(|(_, table)| table.replication.is_some());

@@ -90,7 +90,7 @@ impl Stream {
 impl<E: Environment> Subscription<E> {
     /// Opens a stream; `None` if there is one with this id.
     pub fn open(here: Arc<E>, id: SubscriberId) -> Option<Self> {
-        let all = &here.shared().state::<Subscribers>();
+        let all = here.shared().state::<Subscribers>();
         let number = all.opened.fetch_add(1, Ordering::Relaxed);
         let subscriber = Arc::new(Subscriber::new(number, Arc::clone(&all.watches)));
         let mut streams = all.lock();
@@ -142,7 +142,7 @@ impl<E: Environment> Drop for Subscription<E> {
 }
 
 /// Drops watches whose answers have expired, for ever.
-pub async fn drop_old_watches(here: &impl Environment) {
+pub(crate) async fn drop_old_watches(here: &impl Environment) {
     loop {
         here.sleep(DROP_EVERY).await;
         if here.shared().state::<Subscribers>().watches() > 0 {

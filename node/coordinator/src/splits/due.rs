@@ -12,14 +12,11 @@ use futures_util::future::join;
 use stator_admin::api::{Id, Split};
 use stator_capacity::{HOT_PARTITIONS_A_NODE, Heat};
 use stator_catalog::{Catalog, PartitionDescription};
-use stator_model::{Access, PartitionId, TableDescription, ThroughputMode};
-use stator_replica::ReplicaHandle;
+use stator_model::{Access, PartitionId, TableDescription, ThroughputMode, planted};
 
 use crate::base::orders::NodeOrder;
-use crate::{Environment, Observation, RETRY_AFTER, SplitCause, throughput};
+use crate::{Environment, Observation, PARTITION_BYTES, RETRY_AFTER, SplitCause, Task, throughput};
 
-/// The size above which a partition is split, unless its table names another.
-const PARTITION_BYTES: u64 = 10 << 30;
 /// Neither heat nor size give a table more than so many for each node.
 const PARTITIONS_A_NODE: usize = 1_000;
 
@@ -35,7 +32,7 @@ struct Watched {
 }
 
 /// Has the partitions here be split that need it, for ever.
-pub async fn watch(here: &impl Environment) {
+pub(crate) async fn watch(here: &impl Environment) {
     let window = here.settings().intervals.load;
     let mut all: BTreeMap<PartitionId, Watched> = BTreeMap::new();
     loop {
@@ -87,7 +84,9 @@ async fn split_if_due(
         return None;
     } else if is_next_for_count(&catalog, table, id) {
         (SplitCause::Count, partition.range.middle()?)
-    } else if is_too_large(&catalog, table, &handle) && handle.bytes() > watched.whole_at / 4 * 5 {
+    } else if is_too_large(here, &catalog, table, handle.bytes())
+        && handle.bytes() > watched.whole_at / 4 * 5
+    {
         let border = super::median(here, &handle, table).await;
         watched.whole_at = if border.is_some() { 0 } else { handle.bytes() };
         (SplitCause::Size, border?)
@@ -96,6 +95,7 @@ async fn split_if_due(
     };
     let split = Split { partition: Id(id), epoch: partition.epoch.get() };
     NodeOrder::SplitAt(split, border.into()).send(here).await.then_some(())?;
+    Task::WatchSplits.update(here, |status| status.done += 1);
     here.note(Observation::Split { partition: id, table: table.name.clone(), cause });
     Some(())
 }
@@ -114,12 +114,24 @@ fn by_heat(
 
 /// The size above which a partition of this table is split. An index goes by the limit of its table.
 pub fn max_bytes(catalog: &Catalog, table: &TableDescription) -> u64 {
-    let owner = catalog.table(&table.index_of.unwrap_or(table.id));
-    owner.and_then(|owner| owner.settings.max_partition_bytes).unwrap_or(PARTITION_BYTES)
+    declared_bytes(catalog, table).unwrap_or(PARTITION_BYTES)
 }
 
-fn is_too_large(catalog: &Catalog, table: &TableDescription, handle: &ReplicaHandle) -> bool {
-    handle.bytes() > max_bytes(catalog, table) && has_fewer(catalog, table, PARTITIONS_A_NODE)
+fn declared_bytes(catalog: &Catalog, table: &TableDescription) -> Option<u64> {
+    catalog.table(&table.index_of.unwrap_or(table.id))?.settings.max_partition_bytes
+}
+
+fn is_too_large(
+    env: &impl Environment,
+    catalog: &Catalog,
+    table: &TableDescription,
+    bytes: u64,
+) -> bool {
+    if planted!(SmallPartitionSplit) {
+        return true;
+    }
+    let limit = declared_bytes(catalog, table).unwrap_or(env.settings().partition_bytes);
+    bytes > limit && has_fewer(catalog, table, PARTITIONS_A_NODE)
 }
 
 /// Whether a table has fewer partitions than so many for each node.

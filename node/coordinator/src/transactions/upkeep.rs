@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
-use futures_util::future::join;
 use stator_model::{AttemptId, KeyRange, RowKey, TableId, planted};
 use stator_operation::read::{Order, PartContent, Place, Room, Source, Walk};
 use stator_operation::transaction::{Outcome, Row, RowChange, row_location};
@@ -26,21 +25,20 @@ const AT_ONCE: usize = 256;
 /// Rows for which their tables are asked once, about.
 const TOGETHER: usize = 16 * AT_ONCE;
 
-/// Does both, for ever.
-pub async fn run(here: &impl Environment) {
-    let intents = async {
-        loop {
-            here.sleep(LOOK_EVERY).await;
-            end_abandoned(here).await;
-        }
-    };
-    let rows = async {
-        loop {
-            here.sleep(here.settings().transactions.kept / PASSES).await;
-            delete_rows(here).await;
-        }
-    };
-    join(intents, rows).await;
+/// Ends abandoned attempts, for ever.
+pub(crate) async fn watch_intents(env: &impl Environment) {
+    loop {
+        env.sleep(LOOK_EVERY).await;
+        end_abandoned(env).await;
+    }
+}
+
+/// Deletes old rows, for ever.
+pub(crate) async fn watch_rows(env: &impl Environment) {
+    loop {
+        env.sleep(env.settings().transactions.kept / PASSES).await;
+        delete_rows(env).await;
+    }
 }
 
 /// Ends the attempts whose intents have been known here for long. Returns whether a partition that is led here had any intent.

@@ -12,7 +12,7 @@ use stator_model::binary::BinaryItem;
 use stator_model::transfer::{Ending, Export, ExportView, Extent, Job, Progress};
 use stator_model::{
     ArchivedTable, DEFAULT_STORE, ItemView, KeyRange, KeySchema, Location, Timestamp, Until,
-    is_same_item, to_item,
+    is_same_item, planted, to_item,
 };
 use stator_operation::transfer::job_arn;
 use stator_transfer::{DataFile, Layout, NetChange, Summary};
@@ -21,9 +21,7 @@ use super::rights::Rights;
 use super::{Noting, Stop, place};
 use crate::{Environment, archive};
 
-/// The text of the first file. Each next one may have twice as much, so that a small export has progress to keep, too.
-const FIRST_TEXT_BYTES: usize = 1 << 20;
-/// How often that is doubled: up to 256 MiB.
+/// How often the size of a file is doubled: up to 256 MiB.
 const DOUBLINGS: usize = 8;
 /// The length at which any file ends. It is put in one piece.
 const FILE_BYTES: usize = 24 << 20;
@@ -60,7 +58,7 @@ pub(super) async fn run(
     while let Some(records) = source.next().await? {
         for record in records {
             part.add(record);
-            if part.is_full() {
+            if part.is_full(here.settings().transfer.first_file_bytes) {
                 noted.part(here, part.store(bucket, &layout).await?).await?;
                 part = Part::new(job, export, noted.progress.clone());
             }
@@ -173,8 +171,8 @@ impl Part {
         }
     }
 
-    fn is_full(&self) -> bool {
-        self.file.text_bytes() >= FIRST_TEXT_BYTES << self.progress.files.len().min(DOUBLINGS)
+    fn is_full(&self, first_bytes: usize) -> bool {
+        self.file.text_bytes() >= first_bytes << self.progress.files.len().min(DOUBLINGS)
             || self.file.packed_bytes() >= FILE_BYTES
     }
 
@@ -191,6 +189,9 @@ impl Part {
             }
         };
         self.progress.cursor = location.successor();
+        if planted!(ExportRepeatsItem) {
+            self.progress.cursor = Bytes::copy_from_slice(location.as_bytes());
+        }
     }
 
     /// An item that is as it was has no net change, and no record.

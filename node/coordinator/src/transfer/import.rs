@@ -11,7 +11,7 @@ use bytes::Bytes;
 use stator_archive::{Bucket, BucketError, Listed};
 use stator_model::binary::BinaryItem;
 use stator_model::transfer::{Ending, Import, Job, Progress};
-use stator_model::{Loading, Location, PartitionId, TableDescription};
+use stator_model::{Loading, Location, PartitionId, TableDescription, planted};
 use stator_operation::put_item::PutItem;
 use stator_operation::transfer::checked_item;
 use stator_transfer::{Checksum, Reader, Row, Step, is_data};
@@ -20,13 +20,12 @@ use super::bad_rows::BadRows;
 use super::rights::Rights;
 use super::{Noting, Stop, completeness, place};
 use crate::base::Backoff;
-use crate::{Environment, archive, leader_of};
+use crate::{Environment, Task, archive, leader_of};
 
 /// Bytes of an object that are fetched at once.
 const FETCHED_BYTES: u64 = 4 << 20;
-/// A batch ends after so much text, so many bytes of items, or so many rows.
+/// A batch ends after so much text, or so many bytes of items.
 const BATCH_BYTES: usize = 1 << 20;
-const BATCH_ROWS: usize = 4096;
 /// How often progress is noted, after the first parts.
 const NOTE_EVERY: Duration = Duration::from_secs(1);
 /// The first batches are a part each, so that a client sees soon whether its files are understood.
@@ -64,6 +63,8 @@ pub(super) async fn run(
         noted,
         noted_at: here.now(),
     };
+    let total = Some(objects.iter().map(|object| object.bytes).sum());
+    Task::Job(job.id).update(here, |status| (status.done, status.total) = (0, total));
     for object in &objects {
         work.object(here, object).await?;
     }
@@ -102,10 +103,13 @@ impl Work<'_> {
         if self.progress.cursor != key {
             (self.progress.cursor, self.progress.rows) = (Bytes::from(key.to_owned()), 0);
         }
+        if planted!(ImportSkipsRow) && self.progress.rows > 0 {
+            self.progress.rows += 1;
+        }
         let mut rows = Rows::new(&self.job.table, self.import, self.progress.rows);
         let (mut fetched, mut checksum) = (0, Checksum::default());
         loop {
-            let batch = rows.batch();
+            let batch = rows.batch(here.settings().transfer.batch_rows);
             let next = batch.next;
             self.put(here, key, batch).await?;
             match next {
@@ -114,6 +118,7 @@ impl Work<'_> {
                 Next::Bytes => {
                     let bytes = self.fetch(object, fetched).await?;
                     fetched += bytes.len() as u64;
+                    Task::Job(self.job.id).update(here, |status| status.done += bytes.len() as u64);
                     checksum.update(&bytes);
                     rows.reader.feed(&bytes);
                 }
@@ -205,12 +210,12 @@ impl Rows {
         Self { reader, table: Arc::clone(table), done }
     }
 
-    fn batch(&mut self) -> Batch {
+    fn batch(&mut self, most_rows: usize) -> Batch {
         let mut batch = Batch { items: Vec::new(), bad: Vec::new(), next: Next::Batch };
         let (text_end, mut bytes) = (self.reader.text_bytes() + BATCH_BYTES as u64, 0);
         while self.reader.text_bytes() < text_end
             && bytes < BATCH_BYTES
-            && batch.items.len() + batch.bad.len() < BATCH_ROWS
+            && batch.items.len() + batch.bad.len() < most_rows
         {
             match self.reader.step() {
                 Step::Row(_) if self.done > 0 => self.done -= 1,

@@ -52,6 +52,7 @@ pub(super) fn router(
         .route("/v1/slow", get(async move || answer(Ok(slow.report(clock::running())))))
         .route("/v1/status", get(status))
         .route("/v1/nodes", get(nodes))
+        .route("/v1/tasks", get(tasks))
         .route("/v1/partitions", get(partitions))
         .route("/v1/tables", get(tables))
         .route("/v1/tables/{name}", put(declare))
@@ -72,6 +73,10 @@ async fn status(State(link): State<NodeLink>) -> Response {
 
 async fn nodes(State(link): State<NodeLink>) -> Response {
     answer(node(&link).and_then(|node| node.nodes().ok_or_else(starting)))
+}
+
+async fn tasks(State(link): State<NodeLink>) -> Response {
+    answer(async { Ok(stator_coordinator::tasks::of_cluster(&*node(&link)?).await) }.await)
 }
 
 async fn partitions(State(link): State<NodeLink>, RawQuery(query): RawQuery) -> Response {

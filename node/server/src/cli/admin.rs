@@ -49,6 +49,8 @@ pub struct Admin {
 pub enum AdminCommand {
     /// Show the health of the cluster
     Status,
+    /// List the background tasks of all nodes, with their progress and their last error
+    Tasks,
     /// List the nodes
     Nodes,
     /// List the tables, their owners, and to when they can be restored

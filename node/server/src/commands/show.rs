@@ -11,7 +11,12 @@ const SHOWN_DIGITS: usize = 16;
 /// A step of a slow request is printed if it took at least one part in so many of its time.
 const SHOWN_PART: u64 = 10;
 
-pub(super) fn status(status: &Status, nodes: &[Node], now: UnixMillis) -> String {
+pub(super) fn status(
+    status: &Status,
+    nodes: &[Node],
+    failing: Vec<String>,
+    now: UnixMillis,
+) -> String {
     let counts = &status.partitions;
     let leader = status.catalog_leader.map_or_else(
         || "unknown: nothing can be changed until most voters are up".to_owned(),
@@ -42,6 +47,7 @@ pub(super) fn status(status: &Status, nodes: &[Node], now: UnixMillis) -> String
     }));
     let full = nodes.iter().filter(|node| node.disk_full);
     rows.extend(full.map(|node| ("  disk nearly full", name(nodes, node.id))));
+    rows.extend(failing.into_iter().map(|task| ("  failing task", task)));
     rows.extend([
         ("partitions", counts.total.to_string()),
         ("  under-replicated", counts.under_replicated.to_string()),

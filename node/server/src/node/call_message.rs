@@ -13,7 +13,7 @@ use stator_coordinator::Rpc;
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 10;
 
-const QUESTIONS: [Rpc; 14] = [
+const QUESTIONS: [Rpc; 15] = [
     Rpc::Write,
     Rpc::Read,
     Rpc::Control,
@@ -28,6 +28,7 @@ const QUESTIONS: [Rpc; 14] = [
     Rpc::Archive,
     Rpc::Transactions,
     Rpc::Regions,
+    Rpc::Tasks,
 ];
 
 const fn code(question: Rpc) -> u8 {
@@ -46,6 +47,7 @@ const fn code(question: Rpc) -> u8 {
         Rpc::Archive => 12,
         Rpc::Transactions => 13,
         Rpc::Regions => 14,
+        Rpc::Tasks => 15,
     }
 }
 

@@ -214,13 +214,15 @@ impl Environment for Node {
             Observation::BackupDamaged { table, id, why } => {
                 tracing::error!(table, backup = %id, why, "a backup cannot be restored: bring its objects back, or make another");
             }
-            Observation::HousekeepingFailed { about, why } => {
+            Observation::HousekeepingFailed { about, why, is_first } => {
                 self.archive_metrics.housekeeping_failed();
-                tracing::warn!(
-                    about,
-                    why,
-                    "the archive cannot be kept in order: it is tried again within an hour"
-                );
+                if is_first {
+                    tracing::warn!(
+                        about,
+                        why,
+                        "the archive cannot be kept in order: it is tried again within an hour"
+                    );
+                }
             }
             Observation::RestoreFailed { table, why, is_first } => {
                 self.archive_metrics.failed();
@@ -234,13 +236,21 @@ impl Environment for Node {
             }
             Observation::JobDenied { arn, why } => crate::audit::job_denied(&arn, &why),
             Observation::PolicyWarning { table, warning } => tracing::warn!(table, "{warning}"),
-            Observation::JobWaits { arn, problem } => {
+            Observation::JobWaits { arn, problem, is_first } => {
                 self.archive_metrics.failed();
-                tracing::warn!(
-                    arn,
-                    problem,
-                    "an export or import waits: it is tried again for a day"
-                );
+                if is_first {
+                    tracing::warn!(
+                        arn,
+                        problem,
+                        "an export or import waits: it is tried again for a day"
+                    );
+                }
+            }
+            Observation::TaskFailed { task, why } => {
+                tracing::info!(task, why, "a task fails, and is retried");
+            }
+            Observation::TaskRecovered { task, failures } => {
+                tracing::info!(task, failures, "a task works again");
             }
             Observation::Shipped(writes, after) => self.region_metrics.shipped(writes, after),
             Observation::MemberMoved { table, region, phase } => {

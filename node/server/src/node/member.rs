@@ -26,7 +26,7 @@ use tokio::task::{JoinHandle, JoinSet};
 
 use super::answer::{Answering, decline};
 use super::ask::Others;
-use super::by_itself::Background;
+use super::background::Background;
 use super::data_dir::{self, DataDir, Identity, StandingFile, mint_node};
 use super::disk::{self, Disk};
 use super::membership::{Begun, Host, Membership, Part, Progress, Registration};

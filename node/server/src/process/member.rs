@@ -181,7 +181,7 @@ pub(super) fn run(
         }
         println(&greet(&open));
         let all = nodes.clone();
-        nodes.iter().for_each(|node| node.work_by_itself(store.clone()));
+        nodes.iter().for_each(|node| node.start_tasks(store.clone()));
         tokio::spawn(async move { manifests.follow(&all).await });
         let serving = open.into_iter().zip(edges).map(|(open, edge)| {
             let node = Arc::clone(edge.service().node());

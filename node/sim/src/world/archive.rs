@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use stator_catalog::{ArchiveCommand, Catalog};
 use stator_coordinator::archive::backups::BackupOrder;
-use stator_coordinator::archive::{self, Freshness, Wanted};
+use stator_coordinator::archive::{Freshness, Wanted};
 use stator_model::archive::DAY_MILLIS;
 use stator_model::{
     BackupKind, ClusterId, DEFAULT_STORE, RecoveryDays, TableDescription, Timestamp, UnixMillis,
@@ -60,17 +60,6 @@ impl Archived {
 }
 
 impl World<'_> {
-    /// Sees to it that a node does all that it has to do for the archive.
-    pub(super) fn follow_archive(&mut self, at: usize) {
-        let Some(node) = self.nodes.get_mut(at).filter(|_| self.archived.is_some()) else { return };
-        let Some(process) = &node.process else { return };
-        for work in archive::to_do(&process.picture) {
-            if node.own.iter().all(|own| own.purpose != Purpose::Archive(work)) {
-                node.own.push(OwnTask::archive(Arc::clone(&process.around), work));
-            }
-        }
-    }
-
     /// Now and then the bucket is gone, the archive is read, or the owner asks for something.
     pub(super) fn trouble_archive(&mut self) -> Verdict {
         let Some(archived) = &mut self.archived else { return Ok(()) };

@@ -2,34 +2,54 @@
 
 use std::sync::Arc;
 
-use stator_coordinator::{indexes, splits};
+use stator_coordinator::{Task, Thread, tasks};
 use stator_model::TableId;
 use stator_operation::feed::Feed;
 use stator_replica::{ReplicaHandle, feed};
 
 use super::{Fallen, World};
-use crate::flight::{OwnTask, Purpose};
+use crate::flight::{OwnTask, Pace};
 use crate::process::Process;
 
 impl World<'_> {
-    /// Sees to it that each partition that is led here feeds each of its indexes, and is split as planned.
-    pub(super) fn follow_picture(&mut self, at: usize) {
-        let Some(node) = self.nodes.get_mut(at) else { return };
-        let Some(process) = &node.process else { return };
-        let mut wanted = indexes::to_feed(&process.picture);
-        // In an order that is the same in every run.
-        wanted.sort_by_key(|(handle, index)| (handle.partition(), *index));
-        for (handle, index) in wanted {
-            let purpose = Purpose::Feed(handle.partition(), index);
-            if node.own.iter().all(|own| own.purpose != purpose) {
-                node.own.push(OwnTask::feed(Arc::clone(&process.around), handle, index));
+    /// Starts the tasks of a node that are wanted and do not run.
+    pub(super) fn start_tasks(&mut self, at: usize) {
+        let Some(process) = self.nodes.get(at).and_then(|node| node.process.as_ref()) else {
+            return;
+        };
+        let env = Arc::clone(&process.around);
+        let mut wanted = wanted(process);
+        // Without stores a task for them would only look for them.
+        if self.archived.is_none() {
+            let of_stores = tasks::wanted(&process.picture, Thread::Archive);
+            wanted.retain(|task| !of_stores.contains(task));
+        }
+        wanted.sort_by_key(|task| Pace::of(*task) == Pace::Linked);
+        for task in wanted {
+            let naps = match Pace::of(task) {
+                Pace::Finite | Pace::Endless => 0,
+                Pace::Periodic
+                    if self.is_busy() && (self.may_split || task != Task::WatchSplits) =>
+                {
+                    0
+                }
+                Pace::Linked if self.is_linked() => self.draw_naps(),
+                Pace::Periodic | Pace::Linked => continue,
+            };
+            if let Some((node, task)) = self.nodes.get_mut(at).zip(OwnTask::listed(&env, task)) {
+                node.own.push(OwnTask { naps, ..task });
             }
         }
-        for parent in splits::to_split(&process.picture) {
-            if node.own.iter().all(|own| own.purpose != Purpose::Split(parent.partition())) {
-                node.own.push(OwnTask::split(Arc::clone(&process.around), parent));
-            }
-        }
+    }
+
+    /// Whether nodes run their periodic tasks.
+    fn is_busy(&self) -> bool {
+        self.plan.busy.is_some() && !self.is_calm
+    }
+
+    /// Ends the tasks of this pace on all nodes.
+    pub(super) fn end_tasks(&mut self, pace: Pace) {
+        self.nodes.iter_mut().for_each(|node| node.own.retain(|own| !own.purpose.has_pace(pace)));
     }
 
     /// Keeps the first feeds of a run with splits, and more of those that fill an index.
@@ -83,10 +103,17 @@ impl World<'_> {
     /// Whether all indexes have applied all there is, and that is noted.
     pub(super) fn is_all_fed(&self) -> bool {
         self.nodes.iter().filter_map(|node| node.process.as_ref()).all(|process| {
-            let mut wanted = indexes::to_feed(&process.picture).into_iter();
-            wanted.all(|(handle, index)| is_fed(process, &handle, index))
+            wanted(process).into_iter().all(|task| {
+                let Task::Feed(partition, index) = task else { return true };
+                let handle = process.picture.replicas.get(&partition);
+                handle.is_none_or(|handle| is_fed(process, handle, index))
+            })
         })
     }
+}
+
+fn wanted(process: &Process) -> Vec<Task> {
+    Thread::ALL.into_iter().flat_map(|thread| tasks::wanted(&process.picture, thread)).collect()
 }
 
 fn is_fed(process: &Process, handle: &ReplicaHandle, index: TableId) -> bool {

@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use stator_catalog::Catalog;
-use stator_coordinator::regions;
 use stator_model::{ClusterId, PartitionId};
 
 use super::turns::Turn;
 use super::{Fallen, Summary, World};
 use crate::environment::Surroundings;
-use crate::flight::{OwnTask, Purpose};
+use crate::flight::{OwnTask, Pace, Purpose};
 use crate::invariants::agreement::Site;
 use crate::invariants::transactions::Effects;
 use crate::plan::Plan;
@@ -182,9 +181,7 @@ impl<'a> World<'a> {
     /// The first violation.
     pub fn rest_alone(&mut self) -> Result<Vec<Site<'_>>, Violation> {
         self.region.iter_mut().for_each(|region| region.is_linked = false);
-        for node in &mut self.nodes {
-            node.own.retain(|own| !matches!(own.purpose, Purpose::Regions(_)));
-        }
+        self.end_tasks(Pace::Linked);
         self.settle()?;
         self.tuning.forget_rows();
         self.expire_everything()?;
@@ -203,21 +200,11 @@ impl<'a> World<'a> {
         self.region.as_ref().is_some_and(|region| region.is_linked)
     }
 
-    /// Reports the catalog of a node, and sees to it that the node does its work for global tables.
-    pub(super) fn follow_regions(&mut self, at: usize) {
+    /// Reports the catalog of a node.
+    pub(super) fn report_catalog(&self, at: usize) {
         let process = self.nodes.get(at).and_then(|node| node.process.as_ref());
-        let Some((region, process)) = self.region.as_ref().zip(process) else { return };
-        region.port.report(Report::Catalog(Arc::clone(&process.picture.catalog)));
-        if !region.is_linked {
-            return;
-        }
-        let here = Arc::clone(&process.around);
-        for work in regions::to_do(&process.picture) {
-            let naps = self.draw_naps();
-            let Some(node) = self.nodes.get_mut(at) else { return };
-            if node.own.iter().all(|own| own.purpose != Purpose::Regions(work)) {
-                node.own.push(OwnTask { naps, ..OwnTask::regions(Arc::clone(&here), work) });
-            }
+        if let Some((region, process)) = self.region.as_ref().zip(process) {
+            region.port.report(Report::Catalog(Arc::clone(&process.picture.catalog)));
         }
     }
 

@@ -6,10 +6,11 @@ use super::World;
 use super::weights::Weights;
 use crate::client::{Ask, Wants, Writing};
 use crate::content::{KeyNumber, WriteNumber};
+use crate::flight::Pace;
 use crate::history::Setting;
 use crate::invariants::{
-    agreement, change_log, expiry, garbage, global_indexes, local_indexes, log_size, progress,
-    replicas, statistics, transactions,
+    agreement, change_log, expiry, garbage, global_indexes, jobs, local_indexes, log_size,
+    progress, replicas, statistics, transactions,
 };
 use crate::item::WriteKind;
 use crate::plan::{Loss, Weather};
@@ -75,6 +76,7 @@ impl World<'_> {
         (self.is_calm, self.weather) = (true, Weather::CALM);
         self.weights = Weights::even();
         self.network.heal();
+        self.end_tasks(Pace::Periodic);
         self.tuning.set_calm(true);
         self.archived.iter().for_each(|it| it.stores.set_calm(true));
         for at in 0..self.nodes.len() {
@@ -311,6 +313,7 @@ impl World<'_> {
         }
         self.summary.entries += global_indexes::hold(&self.sites())?;
         transactions::nothing_is_left(&self.sites())?;
+        self.summary.imports = jobs::imports_hold(&self.sites())?;
         self.epochs.hold()?;
         replicas::hold(&self.sites())?;
         agreement::hold(&self.sites())

@@ -39,6 +39,10 @@ pub struct Summary {
     pub snapshots: u64,
     /// Splits that nodes applied.
     pub splits: u64,
+    /// Exports that were compared with the archive.
+    pub exports: u64,
+    /// Imports that were compared with their files.
+    pub imports: u64,
     /// Nodes that joined a cluster.
     pub joined: u64,
     /// How often a node was silent for so long that others were to take its place.

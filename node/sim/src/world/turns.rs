@@ -172,9 +172,8 @@ impl World<'_> {
         post.into_iter().try_for_each(|envelope| self.post(at, envelope))?;
         streams.into_iter().for_each(|(to, pieces)| self.stream(at, to, pieces));
         if has_changed || actor == Actor::Upkeep {
-            self.follow_picture(at);
-            self.follow_archive(at);
-            self.follow_regions(at);
+            self.report_catalog(at);
+            self.start_tasks(at);
         }
         // There is no end to it by itself: see `expire_everything`.
         if actor == Actor::Upkeep && (!self.is_calm || self.is_linked()) {
@@ -182,6 +181,9 @@ impl World<'_> {
         }
         if actor == Actor::Upkeep {
             self.end_abandoned(at);
+        }
+        if has_changed {
+            self.check_tasks(at)?;
         }
         self.report_entries(&effects);
         self.note_effects(at, effects)?;

@@ -1,6 +1,7 @@
 //! Runs by the thousand.
 
 mod archives;
+mod busy;
 mod clusters;
 mod contended;
 mod crash_points;

@@ -29,6 +29,8 @@ fn add(sum: &mut Summary, one: &Summary) {
     sum.fell_behind += one.fell_behind;
     sum.expired += one.expired;
     sum.splits += one.splits;
+    sum.exports += one.exports;
+    sum.imports += one.imports;
     sum.entries += one.entries;
     sum.terms += one.terms;
     sum.away += one.away;

@@ -1,0 +1,116 @@
+//! All that a node does in the background. [`tasks`](crate::tasks) says when each is wanted, and runs it.
+
+use stator_catalog::Catalog;
+use stator_model::transfer::JobId;
+use stator_model::{BackupId, PartitionId, RegionId, TableId};
+
+/// A node runs each at most once at a time. Most go on for as long as the node leads what they are about.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr, strum::VariantNames,
+)]
+#[strum(serialize_all = "kebab-case")]
+pub enum Task {
+    /// Feeds the changes of a partition to a global index.
+    Feed(PartitionId, TableId),
+    /// Carries out the planned split of a partition.
+    Split(PartitionId),
+    /// Plans splits of partitions that are too large or too hot.
+    WatchSplits,
+    /// Deletes items that have expired.
+    Expiry,
+    /// Trims change logs, and gives their space back.
+    Upkeep,
+    /// Ends transactions that their nodes have left undecided.
+    AbandonedTransactions,
+    /// Deletes the old rows of transactions.
+    TransactionRows,
+    /// Drops the old watches of sidecars.
+    SidecarWatches,
+    /// Uploads the partitions of a table that are led here.
+    Upload(TableId),
+    /// Fills a partition of a table that is restored.
+    Restore(PartitionId),
+    /// Completes a backup.
+    Backup(BackupId),
+    /// Rolls up and checks the archive, and deletes what is not needed.
+    Housekeeping,
+    /// Stores the data keys of this node again if a bucket loses them.
+    DataKeys,
+    /// Keeps the inventory of the cluster in its archive.
+    Inventory,
+    /// Merges the packs that tables share.
+    MergePacks,
+    /// Carries out an export or an import.
+    Job(JobId),
+    /// Deletes the old records of exports and imports.
+    ExpireJobs,
+    /// Ships the writes of a partition of a table to another region.
+    Ship(TableId, PartitionId, RegionId),
+    /// Keeps the members of a global table in agreement.
+    Members(TableId),
+    /// Drops the tombstones of global tables.
+    Tombstones,
+}
+
+/// Where a task runs on a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Thread {
+    /// On the threads of requests. It never computes for long.
+    Requests,
+    /// On that which reads through the records of partitions.
+    Upkeep,
+    /// On that which compresses for the archive.
+    Archive,
+    /// On that of exports and imports, so that they delay no upload.
+    Transfer,
+}
+
+impl Thread {
+    /// All of them.
+    pub const ALL: [Self; 4] = [Self::Requests, Self::Upkeep, Self::Archive, Self::Transfer];
+}
+
+impl Task {
+    /// The names of all kinds.
+    pub const KINDS: &[&str] = <Self as strum::VariantNames>::VARIANTS;
+
+    /// The name of its kind, in logs, metrics and the admin API.
+    pub fn kind(self) -> &'static str {
+        self.into()
+    }
+
+    /// What it is about, for people; empty if it is about the whole node or cluster.
+    pub(crate) fn subject(self, catalog: &Catalog) -> String {
+        let table = |id| catalog.table(&id).map_or_else(|| id.to_string(), |it| it.name.clone());
+        match self {
+            Self::Feed(partition, index) => format!("{} {partition}", table(index)),
+            Self::Split(id) | Self::Restore(id) => match catalog.partition(id) {
+                Some(partition) => format!("{} {id}", table(partition.table)),
+                None => id.to_string(),
+            },
+            Self::Upload(id) | Self::Members(id) => table(id),
+            Self::Backup(id) => id.to_string(),
+            Self::Job(id) => catalog
+                .job(id)
+                .map_or_else(|| id.to_string(), |it| format!("{} {id}", it.table.name)),
+            Self::Ship(id, partition, peer) => {
+                let members = catalog.table(&id).and_then(|it| it.global());
+                let member = members.and_then(|all| all.peers().find(|it| it.0 == peer));
+                let region = member.map(|it| it.1.region.clone()).unwrap_or_default();
+                format!("{} {partition} to {region}", table(id))
+            }
+            Self::WatchSplits
+            | Self::Expiry
+            | Self::Upkeep
+            | Self::AbandonedTransactions
+            | Self::TransactionRows
+            | Self::SidecarWatches
+            | Self::Housekeeping
+            | Self::DataKeys
+            | Self::Inventory
+            | Self::MergePacks
+            | Self::ExpireJobs
+            | Self::Tombstones => String::new(),
+        }
+    }
+}
