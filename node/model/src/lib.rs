@@ -41,6 +41,7 @@ pub mod object_store;
 pub mod pause;
 #[cfg(debug_assertions)]
 pub mod planted;
+mod reader;
 pub mod region;
 mod remains;
 pub mod replication;
@@ -79,6 +80,7 @@ pub use number::{Number, NumberError};
 pub use object_store::{
     DEFAULT_STORE, Hidden, ObjectStore, RecoverFrom, StoreKind, StoreLimits, StoreUri,
 };
+pub use reader::{Reader, WholeImages};
 pub use region::{LastWrite, RegionId, RemoteCluster, Stamp};
 pub use remains::Remains;
 pub use replication::{

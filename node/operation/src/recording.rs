@@ -1,7 +1,8 @@
 //! What the change log holds of a write: no more than its readers want.
 
 use stator_model::{
-    GlobalIndex, Item, ItemView, KeySchema, Projection, StreamView, TableDescription, to_item_of,
+    GlobalIndex, Item, ItemView, KeySchema, Reader, StreamView, TableDescription, WholeImages,
+    to_item_of,
 };
 
 /// How a write is recorded.
@@ -9,12 +10,8 @@ use stator_model::{
 pub struct Recording<'a> {
     schema: &'a KeySchema,
     indexes: &'a [GlobalIndex],
-    /// What the stream shows, if there is one.
-    view: Option<StreamView>,
-    /// The archive wants both images whole.
+    whole: WholeImages,
     is_archived: bool,
-    /// Other regions want the new one whole.
-    is_global: bool,
     is_by_service: bool,
 }
 
@@ -39,15 +36,13 @@ impl Image<'_> {
 impl<'t> Recording<'t> {
     /// How a write of this table is recorded; `None` if nothing reads it.
     pub(crate) fn of(table: &'t TableDescription, is_by_service: bool) -> Option<Self> {
+        let either = |one: WholeImages, other: WholeImages| WholeImages {
+            old: one.old || other.old,
+            new: one.new || other.new,
+        };
+        let whole = table.readers().filter_map(Reader::images).reduce(either)?;
         let (schema, indexes) = (&table.key_schema, table.global_indexes.as_slice());
-        let view = table.stream().map(|stream| stream.view);
-        let is_archived = table.archiving.is_some();
-        let is_read = view.is_some() || !indexes.is_empty() || is_archived;
-        // A global table has a stream.
-        is_read.then(|| {
-            let is_global = table.global().is_some();
-            Self { schema, indexes, view, is_archived, is_global, is_by_service }
-        })
+        Some(Self { schema, indexes, whole, is_archived: table.archiving.is_some(), is_by_service })
     }
 
     /// How a write of this table is recorded where only a stream reads it, one with this view.
@@ -55,9 +50,8 @@ impl<'t> Recording<'t> {
         Self {
             schema: &table.key_schema,
             indexes: &[],
-            view: Some(view),
+            whole: WholeImages { old: view.shows_old(), new: view.shows_new() },
             is_archived: false,
-            is_global: false,
             is_by_service,
         }
     }
@@ -77,9 +71,9 @@ impl<'t> Recording<'t> {
         !self.indexes.is_empty()
     }
 
-    /// What is recorded of an item as it was: indexes only need to know where its entries are.
+    /// What is recorded of an item as it was.
     pub fn before<'a>(&self, item: &'a dyn ItemView) -> Image<'a> {
-        if self.is_archived || self.view.is_some_and(StreamView::shows_old) {
+        if self.whole.old {
             return Image::Whole(item);
         }
         Image::Part(to_item_of(item, &|name| self.is_key(name)))
@@ -87,11 +81,7 @@ impl<'t> Recording<'t> {
 
     /// What is recorded of an item as it is.
     pub fn after<'a>(&self, item: &'a dyn ItemView) -> Image<'a> {
-        if self.is_archived
-            || self.is_global
-            || self.view.is_some_and(StreamView::shows_new)
-            || self.indexes.iter().any(|index| index.projection == Projection::All)
-        {
+        if self.whole.new {
             return Image::Whole(item);
         }
         let is_held = |name: &str| {

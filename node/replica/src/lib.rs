@@ -37,6 +37,7 @@ pub mod message;
 mod overlay;
 mod proof;
 mod read;
+mod readers;
 pub mod rebuild;
 pub mod recover;
 pub mod shipping;

@@ -13,9 +13,9 @@ use stator_model::{
 };
 use stator_store::{Engine, Result, keys};
 
-use crate::archive::notes::{Inheritance, Notes};
+use crate::archive::notes::Inheritance;
 use crate::changes::read_state;
-use crate::{ReplicaHandle, feed};
+use crate::{ReplicaHandle, readers};
 
 mod distribution;
 
@@ -49,14 +49,18 @@ pub fn prepare(
 ) -> Result<SplitRequest> {
     let (found, view) = (handle.applied(), engine.snapshot()?);
     let (partition, child) = (handle.partition(), planned.child);
-    let notes = table.global_indexes.iter().filter_map(|index| feed::first_notes(index, child));
-    let mut records: BTreeMap<_, _> = notes.flatten().collect();
+    let (version, records) = (table.version, BTreeMap::new());
+    let mut split =
+        SplitRequest { partition, planned, version, found, share, records, archive: None };
+    for reader in table.readers() {
+        readers::inherit(reader, &*view, handle, &mut split)?;
+    }
     let mut copy = |key_of: fn(PartitionId, &[u8]) -> Vec<u8>| -> Result<()> {
         let (start, end) = (key_of(partition, &[]), key_of(partition.next(), &[]));
         for record in view.scan(handle.tablet(), Bound::Included(&start), Bound::Excluded(&end)) {
             let (key, value) = record?;
             let name = key.get(start.len()..).unwrap_or_default();
-            records.insert(key_of(child, name), Bytes::copy_from_slice(&value));
+            split.records.insert(key_of(child, name), Bytes::copy_from_slice(&value));
         }
         Ok(())
     };
@@ -65,9 +69,7 @@ pub fn prepare(
     if table.index_of.is_some() && !planted!(SourcesNotCopied) {
         copy(keys::cursor_key)?;
     }
-    let notes = table.archiving.map(|archiving| Notes::new(partition, archiving));
-    let archive = notes.map(|notes| notes.inheritance(&*view, handle.tablet())).transpose()?;
-    Ok(SplitRequest { partition, planned, version: table.version, found, share, records, archive })
+    Ok(split)
 }
 
 /// The timestamp of the split that made this child; `None` if that is not the last one that this replica has applied.

@@ -17,11 +17,13 @@ use stator_store::keys::KeyKind;
 use stator_store::state::PartitionState;
 use stator_store::{ChangeRecord, Engine, Error, ReadView, change, cursor, keys};
 
-use crate::archive::notes::{self, Notes};
+use crate::archive::notes;
 use crate::changes::{ended_shards, read_state};
 use crate::entry::{Effect, STEP_BYTES};
 use crate::event::Upkeep;
-use crate::{ReplicaHandle, feed, shipping};
+use crate::readers::Retention::{self, UntilExpired, UntilRead, UntilReadOrExpired};
+use crate::readers::{self, DELETED, END};
+use crate::{ReplicaHandle, feed};
 
 /// Records that are deleted early at one time, at most: the deletions are one entry of the log.
 const RELIEVED: usize = 25_000;
@@ -31,14 +33,10 @@ const LOOKED_AT: usize = 4 << 20;
 const ARCHIVE_WAIT_MILLIS: u64 = 60_000;
 /// Bytes of records that wait for the archive, below which their room is not worth a gap.
 const WORTH_A_GAP: usize = 4 << 20;
-/// After every moment.
-const END: Timestamp = Timestamp::from_bits(u64::MAX);
 /// The name of the cursor up to which records hold only what streams show.
 const SHOWN: &[u8] = b"shown";
 /// The name of the cursor up to which records were deleted early.
 const RELIEF: &[u8] = b"relief";
-/// The name of the cursor up to which records of a global table are deleted.
-const DELETED: &[u8] = b"deleted";
 
 /// A partition at one moment.
 struct Look<'a> {
@@ -65,25 +63,12 @@ impl<'a> Look<'a> {
         (self.handle.partition(), self.handle.tablet())
     }
 
-    /// All indexes have applied all changes up to this moment, as far as that is noted.
-    fn applied_by_all(&self) -> Result<Timestamp, Error> {
-        let mut until = END;
-        for index in &self.table.global_indexes {
-            let noted = feed::noted_in(&*self.view, self.handle, index.id)?;
-            until = until.min(noted.unwrap_or_default());
-        }
-        Ok(until)
-    }
-
-    fn notes(&self) -> Option<Notes> {
-        Some(Notes::new(self.handle.partition(), self.table.archiving?))
-    }
-
-    /// The archive has all changes up to this moment, as far as that is noted, or does not want them.
-    fn archived(&self) -> Result<Timestamp, Error> {
-        let Some(notes) = self.notes() else { return Ok(END) };
-        let progress = notes.progress(&*self.view, self.handle.tablet())?;
-        Ok(progress.map(|it| it.until).unwrap_or_default())
+    /// All readers with this retention have all changes up to this moment, as far as that is noted.
+    fn read_by(&self, retention: Retention) -> Result<Timestamp, Error> {
+        let mut all = self.table.readers().filter(|it| readers::retention(*it) == retention);
+        all.try_fold(END, |until, reader| {
+            Ok(until.min(readers::position(reader, &*self.view, (self.handle, self.table))?))
+        })
     }
 
     /// Whether the records after a moment have more than so many bytes.
@@ -121,13 +106,12 @@ impl<'a> Look<'a> {
     fn delete(&self, keys: Vec<Bytes>, not_before: UnixMillis) -> Upkeep {
         // IMPORTANT: in the same entry. The archive and other regions must not take what is left for all that there was.
         let is_record = |key: &Bytes| key.first() == Some(&(KeyKind::ChangeRecord as u8));
-        let notes = self.notes().filter(|_| keys.iter().any(is_record) && !planted!(GapNotNoted));
-        let lost = notes.map(|notes| notes.set_lost(self.handle.forgotten()));
-        let is_shipped = self.table.global().is_some() && keys.iter().any(is_record);
-        let deleted = (is_shipped && !planted!(NoCopyAfterGap))
-            .then(|| self.set(DELETED, self.handle.forgotten()));
+        let readers =
+            keys.iter().any(is_record).then(|| self.table.readers()).into_iter().flatten();
+        let (partition, until) = (self.handle.partition(), self.handle.forgotten());
+        let gaps = readers.filter_map(|reader| readers::gap(reader, partition, until));
         let effects = keys.into_iter().map(|key| Effect { key, value: None });
-        self.upkeep(effects.chain(lost).chain(deleted).collect(), not_before)
+        self.upkeep(effects.chain(gaps).collect(), not_before)
     }
 
     fn upkeep(&self, effects: Vec<Effect>, not_before: UnixMillis) -> Upkeep {
@@ -137,8 +121,7 @@ impl<'a> Look<'a> {
 
     /// The effect that sets a cursor.
     fn set(&self, name: &[u8], at: Timestamp) -> Effect {
-        let key = keys::cursor_key(self.handle.partition(), name).into();
-        Effect { key, value: Some(Bytes::copy_from_slice(&cursor::encode(at))) }
+        readers::set_cursor(self.handle.partition(), name, at)
     }
 }
 
@@ -160,9 +143,9 @@ pub fn outdated(
         return Ok(None);
     }
     let look = Look::at(engine, handle, table)?;
-    let applied = if planted!(ForgottenUnapplied) { END } else { look.applied_by_all()? };
-    let archived = look.archived()?.max(until);
-    let until = applied.min(archived).min(if table.streams.is_empty() { END } else { until });
+    let applied = if planted!(ForgottenUnapplied) { END } else { look.read_by(UntilRead)? };
+    let passed = look.read_by(UntilReadOrExpired)?.max(until);
+    let until = applied.min(passed).min(if has(table, UntilExpired) { until } else { END });
     let until = if planted!(ForgottenTooEarly) { END } else { until };
     let mut found = look.first(until, most)?;
     forget_up_to(handle, &found)?;
@@ -190,17 +173,16 @@ pub fn relieve(
     table: &TableDescription,
     part: u64,
 ) -> Result<Option<Upkeep>, Error> {
-    if table.streams.is_empty() && table.archiving.is_none() {
+    if !has(table, UntilExpired) && !has(table, UntilReadOrExpired) {
         return Ok(None);
     }
     let look = Look::at(engine, handle, table)?;
-    // Other regions are waited for as the archive is.
-    let mut archived = look.archived()?.min(shipping::noted_by_all(&*look.view, handle, table)?);
+    let mut archived = look.read_by(UntilReadOrExpired)?;
     if look.has_more_than(WORTH_A_GAP, archived)? {
         let recent = UnixMillis(look.state.highest.millis().0.saturating_sub(ARCHIVE_WAIT_MILLIS));
         archived = archived.max(Timestamp::before(recent));
     }
-    let applied = look.applied_by_all()?.min(archived).min(look.state.highest);
+    let applied = look.read_by(UntilRead)?.min(archived).min(look.state.highest);
     let Some(first) = look.first(applied, 1)?.pop() else { return Ok(None) };
     let first = keys::timestamp_in(&first)?.bits();
     let until = Timestamp::from_bits(first + applied.bits().saturating_sub(first) / part.max(1));
@@ -209,6 +191,11 @@ pub fn relieve(
     let mut upkeep = look.delete(found, UnixMillis::default());
     upkeep.effects.extend(last.map(|last| look.set(RELIEF, last)));
     Ok(Some(upkeep))
+}
+
+/// Whether a table has a reader with this retention.
+fn has(table: &TableDescription, retention: Retention) -> bool {
+    table.readers().any(|reader| readers::retention(reader) == retention)
 }
 
 /// Up to when records of a partition were deleted early.
@@ -267,9 +254,11 @@ pub fn unshown(
 ) -> Result<Option<Upkeep>, Error> {
     let is_part = |view| view != StreamView::NewAndOldImages;
     // Otherwise records hold nothing that streams do not show.
-    let has_others = !table.global_indexes.is_empty() || table.archiving.is_some();
-    // Other regions read them whole, for as long as they are kept.
-    if !has_others || table.global().is_some() || !table.streams.iter().any(|it| is_part(it.view)) {
+    let has_others = has(table, UntilRead) || has(table, UntilReadOrExpired);
+    if !has_others
+        || table.readers().any(readers::reads_again)
+        || !table.streams.iter().any(|it| is_part(it.view))
+    {
         return Ok(None);
     }
     let look = Look::at(engine, handle, table)?;
@@ -277,8 +266,8 @@ pub fn unshown(
     let done = shortened(&*look.view, handle)?;
     // IMPORTANT: a record that is being deleted must not be written again.
     let from = done.max(handle.forgotten());
-    let applied = if planted!(ShownUnapplied) { END } else { look.applied_by_all()? };
-    let archived = if planted!(ShownUnarchived) { END } else { look.archived()? };
+    let applied = if planted!(ShownUnapplied) { END } else { look.read_by(UntilRead)? };
+    let archived = if planted!(ShownUnarchived) { END } else { look.read_by(UntilReadOrExpired)? };
     let until = applied.min(archived).min(look.state.highest);
     if until <= from {
         return Ok(None);
