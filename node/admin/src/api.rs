@@ -1,45 +1,6 @@
 //! The admin API: what an operator, a person or a program, asks any node of a cluster, and has it do.
 //!
-//! | request | answer |
-//! |---|---|
-//! | `GET /v1/status` | [`Status`] |
-//! | `GET /v1/nodes` | [`Nodes`] |
-//! | `GET /v1/membership` | [`Membership`] of the node that is asked, from its first moment on |
-//! | `GET /v1/tasks` | [`Tasks`] of all nodes |
-//! | `GET /v1/slow` | [`SlowRequests`] of the node that is asked |
-//! | `GET /v1/partitions`, `?after=p1000` | [`Partitions`], a page of them |
-//! | `POST /v1/commands` with a [`Command`] | `{}`, once it is decided and the node that was asked knows |
-//! | `GET /v1/tables`, `?after=NAME` | [`Tables`], a page of them |
-//! | `PUT /v1/tables/NAME` with a [`DeclareTable`] | `{}`, once it is decided that the table is to be so |
-//! | `POST /v1/tables/NAME/release` with a [`ReleaseTable`] | `{}`, once it is decided |
-//! | `POST /v1/tables/NAME/scale` with a [`ScaleUnits`] | `{}`, once it is decided |
-//! | `POST /v1/tables/NAME/cancel-restore` | `{}`, once it is decided that the table is deleted |
-//! | `GET /v1/deleted-tables`, `?after=ID` | [`DeletedTables`] that are kept for their streams, a page of them |
-//! | `DELETE /v1/deleted-tables/ID` | `{}`, once it is decided that its streams end; refused if there is no such table |
-//! | `GET /v1/object-stores`, `/v1/object-stores/NAME` | [`Stores`] or a [`Store`], each just probed |
-//! | `PUT /v1/object-stores/NAME` with a [`DeclareStore`] | `{}`, once it is decided |
-//! | `DELETE /v1/object-stores/NAME` | `{}`, once it is decided; also if there is no such store |
-//! | `GET /v1/object-stores/NAME/backups/BACKUP-NAME` | [`Backups`] of this name that objects asked for, also in other clusters |
-//! | `POST /v1/object-stores/NAME/check` with a [`CheckArchive`] | [`Checked`], after some seconds |
-//! | `GET /v1/object-stores/NAME/clusters` | [`Clusters`] |
-//! | `GET /v1/object-stores/NAME/clusters/ID`, `?after=NEXT` | [`Contents`], a page of them, after some seconds |
-//! | `POST /v1/tables/NAME/restore` with a [`RestoreArchived`] | `{}`, once it is decided |
-//! | `GET /v1/backups`, `?after=ID`, `/v1/backups/ID` | [`Backups`], a page of them, or a [`Backup`] |
-//! | `POST /v1/backups` with a [`NewBackup`] | the [`Backup`], once it is begun |
-//! | `PUT /v1/backups/ID/object` with a [`BackupObject`] | `{}`, once it is decided |
-//! | `DELETE /v1/backups/ID` | `{}`, once it is decided; also if there is no such backup |
-//! | `GET /v1/regions` | [`Regions`], each remote cluster just probed |
-//! | `PUT /v1/regions/NAME` with a [`DeclareRemote`] | `{}`, once it is decided |
-//! | `DELETE /v1/regions/NAME` | `{}`, once it is decided; also if there is no such cluster |
-//! | `GET /v1/tables/NAME/replicas` | [`Replicas`] |
-//! | `PUT /v1/tables/NAME/replicas` with a [`DeclareReplicas`] | `{}`, once it is decided which join and leave |
-//! | `GET /v1/access-keys` | [`AccessKeys`], without their secrets |
-//! | `PUT /v1/access-keys/ID` with a [`NewAccessKey`] | `{}`, once it is decided |
-//! | `PATCH /v1/access-keys/ID` with a [`KeyChange`] | `{}`, once it is decided |
-//! | `POST /v1/access-keys/ID/explain` with an [`Explain`] | an [`Explanation`] |
-//! | `DELETE /v1/access-keys/ID` | `{}`, once it is decided; also if there is no such key |
-//! | `DELETE /v1/items` | [`Reset`], once all tables are empty; `stator-node dev` alone does that |
-//! | any of them | [`Refused`], with the status of its [`Reason`] |
+//! `docs/reference/admin-api.json` lists the requests. It is generated from these types.
 //!
 //! Answers are what the node that was asked knows at that moment; it waits for no other node, but for counts of items that
 //! are elsewhere up to a second. Commands carry the generation
@@ -104,6 +65,7 @@ pub use throughput::Throughput;
 
 /// How a cluster is, in a few numbers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Status {
     /// The cluster: 32 hexadecimal digits.
@@ -125,6 +87,7 @@ pub struct Status {
 
 /// What was deleted to let tests begin anew.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Reset {
     /// Tables that are empty now.
     pub tables: u64,
@@ -134,6 +97,7 @@ pub struct Reset {
 
 /// How far a node has come on its way into its cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Membership {
     /// What it waits for, in words; `null` once it serves.
@@ -150,6 +114,7 @@ impl Membership {
 
 /// How many partitions there are.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Counts {
     /// All of them.
@@ -164,6 +129,7 @@ pub struct Counts {
 
 /// All nodes of a cluster, in order of their names.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Nodes {
     /// The nodes.
     pub nodes: Vec<Node>,
@@ -171,6 +137,7 @@ pub struct Nodes {
 
 /// A node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Node {
     /// One data directory, for its whole life.
@@ -203,6 +170,7 @@ pub struct Node {
 
 /// Where a node is reached: `host:port` each.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Addresses {
     /// By clients.
@@ -213,6 +181,7 @@ pub struct Addresses {
 
 /// Where a node is in its life.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "UPPERCASE")]
 pub enum NodeState {
     /// It holds replicas and gets new ones.
@@ -236,6 +205,7 @@ impl NodeState {
 
 /// A node's part in the group that replicates the catalog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "UPPERCASE")]
 pub enum CatalogRole {
     /// It votes: most of the voters have to be up for anything to be decided.
@@ -256,6 +226,7 @@ impl CatalogRole {
 
 /// Partitions, in order of their ids.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Partitions {
     /// Up to a thousand.
     pub partitions: Vec<Partition>,
@@ -265,6 +236,7 @@ pub struct Partitions {
 
 /// A partition of a table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Partition {
     /// The partition.
@@ -296,6 +268,7 @@ pub struct Partition {
 
 /// What a partition holds, and what all its replicas served in the last five seconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Usage {
     /// Bytes of its items. After a split they are an estimate.
@@ -308,6 +281,7 @@ pub struct Usage {
 
 /// A change of a partition's replicas that is under way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct ReplicaChange {
     /// The node that gets a replica.
     pub add: Option<Id<NodeId>>,

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// All access keys, in order of their ids.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct AccessKeys {
     /// The keys.
@@ -15,6 +16,7 @@ pub struct AccessKeys {
 
 /// An access key, without its secret: no node ever returns that.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct AccessKey {
     /// What clients call `AWS_ACCESS_KEY_ID`.
     pub id: String,
@@ -31,6 +33,7 @@ pub struct AccessKey {
 
 /// A key that is to be accepted from now on. If there is one with its id, what is absent stays as it is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct NewAccessKey {
     /// What clients call `AWS_SECRET_ACCESS_KEY`. A new role gets a random one.
@@ -48,6 +51,7 @@ pub const AWS_POLICIES_LEVEL: u32 = 14;
 
 /// What an access key stands for.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Grant {
     /// The name of the user or the role; the id of the key if absent.
@@ -79,6 +83,7 @@ impl Grant {
 
 /// The callers that may call AssumeRole.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub struct Assumers {
     /// The names of their users and roles.
@@ -89,6 +94,7 @@ pub struct Assumers {
 
 /// Tokens of an OpenID Connect provider.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Trust {
     /// Their `iss`.
@@ -103,6 +109,7 @@ pub struct Trust {
 
 /// A secret. It is written as JSON, and nowhere else: not into a log, and not into an error.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(transparent)]
 pub struct SecretKey(pub String);
 

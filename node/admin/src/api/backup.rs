@@ -13,6 +13,7 @@ pub const RELEASE_LEVEL: u32 = 12;
 
 /// Backups, the oldest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Backups {
     /// Up to a thousand.
     pub backups: Vec<Backup>,
@@ -22,6 +23,7 @@ pub struct Backups {
 
 /// A backup as it is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Backup {
     /// Its id, with which its ARN ends.
@@ -63,6 +65,7 @@ pub struct Backup {
 
 /// How far a backup is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "UPPERCASE")]
 pub enum BackupStatus {
     /// It is being made.
@@ -89,6 +92,7 @@ impl BackupStatus {
 
 /// A backup that is to be made.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct NewBackup {
     /// What asks for it: any text of up to 512 bytes. If that has a backup already, no other one is made.
@@ -121,6 +125,7 @@ impl NewBackup {
 
 /// The object that stands for a complete backup, which an object has asked for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct BackupObject {
     /// As in [`NewBackup`]; `null` releases the backup.
@@ -144,6 +149,7 @@ fn check_object(violations: &mut Violations, object: &str) {
 
 /// From where a table gets its first items.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RestoreSource {
     /// The name of the table whose items these were.
@@ -160,6 +166,7 @@ pub struct RestoreSource {
 
 /// A state of a table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum RestoredState {
     /// The last that the archive has.
@@ -172,6 +179,7 @@ pub enum RestoredState {
 
 /// The point-in-time recovery of a table.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Recovery {
     /// For how many days.
@@ -189,6 +197,7 @@ pub struct Recovery {
 
 /// Changes of a table have waited for more than a minute to be uploaded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Behind {
     /// When the oldest of them was made.
@@ -201,6 +210,7 @@ pub struct Behind {
 
 /// A time between two moments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Period {
     /// Its beginning.
     pub from: u64,
@@ -210,6 +220,7 @@ pub struct Period {
 
 /// The restore that fills a table, or has filled it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Restoring {
     /// The name of the table that is read.

@@ -6,6 +6,7 @@ use super::Period;
 
 /// One step of a check. It reads objects of one table for some seconds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CheckArchive {
     /// The cluster that wrote the archive; this one if absent.
@@ -21,6 +22,7 @@ pub struct CheckArchive {
 
 /// How far a check is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct CheckPosition {
     /// The name of the table.
@@ -33,6 +35,7 @@ pub struct CheckPosition {
 
 /// What a step has found.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Checked {
     /// How far the check is now; `null` if nothing was left to read.
@@ -52,6 +55,7 @@ pub struct Checked {
 
 /// A backup or a window of recovery, compared with the bucket.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Promise {
     /// The id of the backup; `null` for the window.

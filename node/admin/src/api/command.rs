@@ -7,6 +7,7 @@ use super::{Id, NodeState, Throughput};
 
 /// A command, in JSON an object with one field that says which: `{"remove": {"node": "n3", "generation": 7}}`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Command {
     /// Put a node into another state: drain it, take that back, or declare it lost.
@@ -31,6 +32,7 @@ pub enum Command {
 
 /// See [`Command::SetState`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct SetState {
     /// The node.
@@ -43,6 +45,7 @@ pub struct SetState {
 
 /// See [`Command::Remove`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Remove {
     /// The node.
@@ -53,6 +56,7 @@ pub struct Remove {
 
 /// See [`Command::Move`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Move {
     /// The partition.
@@ -67,6 +71,7 @@ pub struct Move {
 
 /// See [`Command::Cancel`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Cancel {
     /// The partition.
@@ -77,6 +82,7 @@ pub struct Cancel {
 
 /// See [`Command::Lead`]. Leaders come and go by themselves, so there is no epoch to name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Lead {
     /// The partition; `p0` is the catalog.
@@ -87,6 +93,7 @@ pub struct Lead {
 
 /// See [`Command::Prefer`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Prefer {
     /// The partition.
@@ -99,6 +106,7 @@ pub struct Prefer {
 
 /// See [`Command::Split`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Split {
     /// The partition.
@@ -109,6 +117,7 @@ pub struct Split {
 
 /// See [`Command::RaiseLevel`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RaiseLevel {
     /// The present level.

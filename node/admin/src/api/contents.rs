@@ -8,6 +8,7 @@ use super::Backup;
 
 /// The clusters that have written to a store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Clusters {
     /// Their ids, in order.
     pub clusters: Vec<String>,
@@ -15,6 +16,7 @@ pub struct Clusters {
 
 /// What a store has of one cluster. All of it was just verified, by the bucket alone.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Contents {
     /// The id of the cluster.
@@ -32,6 +34,7 @@ pub struct Contents {
 
 /// What a cluster had, archived or not.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Inventory {
     /// Its tables, in order of their names.
@@ -44,6 +47,7 @@ pub struct Inventory {
 
 /// A table that a cluster had.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct InventoryTable {
     /// Its name.
@@ -56,6 +60,7 @@ pub struct InventoryTable {
 
 /// The archive of a table.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct ArchivedTable {
     /// Its name.
@@ -78,6 +83,7 @@ pub struct ArchivedTable {
 
 /// Two instants, and all between them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Instants {
     /// The first.
     pub from: u64,
@@ -94,6 +100,7 @@ impl Instants {
 
 /// One step of bringing a table of a lost cluster back, under its name and with its settings. Each step may be repeated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RestoreArchived {
     /// The object store.
@@ -110,6 +117,7 @@ pub struct RestoreArchived {
 
 /// A state of an archived table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum ArchivedState {
     /// That at this instant. Tables that are restored to the same one have each transaction whole or not at all.
@@ -122,6 +130,7 @@ pub enum ArchivedState {
 
 /// The steps, in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum RestoreStep {
     /// Makes the table and begins to fill it. Refused if another table has its name.

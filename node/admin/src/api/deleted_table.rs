@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// A page of them, in the order of their ids.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct DeletedTables {
     /// The tables.
@@ -14,6 +15,7 @@ pub struct DeletedTables {
 
 /// One of them. Moments are Unix milliseconds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct DeletedTable {
     /// Its `TableId`.

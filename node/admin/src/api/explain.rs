@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// A request of the holder of an access key, or of a session of a role.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Explain {
     /// Such as `GetItem`.
@@ -17,6 +18,7 @@ pub struct Explain {
 
 /// How it would be decided now.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Explanation {
     /// Whether the key is accepted, and all permissions are granted.
@@ -29,6 +31,7 @@ pub struct Explanation {
 
 /// One action on one resource.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Permission {
     /// The action.
@@ -47,6 +50,7 @@ pub struct Permission {
 
 /// A statement of a policy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct PolicyStatement {
     /// `identity` or `resource`.
     pub policy: String,

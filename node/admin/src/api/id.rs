@@ -80,6 +80,21 @@ impl<'de, I: Named> Deserialize<'de> for Id<I> {
     }
 }
 
+#[cfg(feature = "schema")]
+impl<I: Named> schemars::JsonSchema for Id<I> {
+    fn inline_schema() -> bool {
+        true
+    }
+
+    fn schema_name() -> std::borrow::Cow<'static, str> {
+        format!("Id{}", I::PREFIX).into()
+    }
+
+    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
+        schemars::json_schema!({"type": "string", "pattern": format!("^{}[0-9]+$", I::PREFIX)})
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

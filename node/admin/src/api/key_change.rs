@@ -8,6 +8,7 @@ use super::{Grant, SecretKey, Trust};
 
 /// What is absent keeps its value. It makes the key or the role if there is none.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 #[expect(missing_docs, reason = "the fields are those of a grant, its trust and its assumers")]
 pub struct KeyChange {

@@ -99,6 +99,7 @@ pub struct UploadLimits {
 
 /// How an object store is to be. What is absent is removed from a store that exists.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct DeclareStore {
     /// All that is no secret.
@@ -113,6 +114,7 @@ pub struct DeclareStore {
 
 /// All object stores, in order of their names.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Stores {
     /// The stores.
@@ -121,6 +123,7 @@ pub struct Stores {
 
 /// An object store as it is, without its secrets: no node ever returns those.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Store {
     /// Its name.

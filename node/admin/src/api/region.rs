@@ -17,6 +17,7 @@ const REGION: &str = "is the name of a region: 1 to 32 of a-z, 0-9 and '-'";
 
 /// The cluster of another region. Nothing of it is a secret.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct DeclareRemote {
     /// Its id: 32 hexadecimal digits.
@@ -73,6 +74,7 @@ impl DeclareRemote {
 
 /// This region, and the others that it trusts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Regions {
     /// The name of this region.
@@ -85,6 +87,7 @@ pub struct Regions {
 
 /// A remote cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Remote {
     /// The name of its region.
@@ -101,6 +104,7 @@ pub struct Remote {
 
 /// The regions that are to have a replica of a table. A region that is in neither list stays as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct DeclareReplicas {
     /// Those that are to have one, this one included. If the table here is empty and another region is first, it waits for that one,
@@ -141,6 +145,7 @@ impl DeclareReplicas {
 
 /// The members of a table, as this cluster knows them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Replicas {
     /// Whether the table has no other member yet, and waits for another region to add it.
@@ -151,6 +156,7 @@ pub struct Replicas {
 
 /// One member of a table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Replica {
     /// The name of its region.

@@ -5,6 +5,7 @@ use stator_model::{Access, TableDescription, UnixMillis};
 
 /// A table or a global index with a target for its reads, its writes or both. Moments are milliseconds since 1970.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Scaled {
     /// The name of the index; `null` for the table.
@@ -27,6 +28,7 @@ pub struct Scaled {
 
 /// Provisioned units a second.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Units {
     /// To read.
@@ -37,6 +39,7 @@ pub struct Units {
 
 /// How units are scaled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Target {
     /// The fewest units.
@@ -53,6 +56,7 @@ pub struct Target {
 
 /// How units follow the load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Policy {
     /// The part of the units that is to be consumed, in hundredths of a percent.
@@ -69,6 +73,7 @@ pub struct Policy {
 ///
 /// Refused with [`Conflict`](super::Reason::Conflict) if it has other units than `from`, or no decrease is left.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ScaleUnits {
     /// The name of the index; absent for the table.

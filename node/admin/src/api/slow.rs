@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 /// The hundred slowest requests that a node has answered in the last ten minutes, the slowest first. None took less than a
 /// millisecond.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct SlowRequests {
     /// The requests.
     pub requests: Vec<SlowRequest>,
@@ -12,6 +13,7 @@ pub struct SlowRequests {
 
 /// One of them. It has nothing of its table or its items.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct SlowRequest {
     /// As its client got it in `x-amzn-RequestId`.
@@ -31,6 +33,7 @@ pub struct SlowRequest {
 /// What a thread did while a slow request was in flight. The steps of `edge` are those of the request itself. Of other threads
 /// all steps of a millisecond or more count, whichever request they were for; they may overlap.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct SlowStep {
     /// The name of the thread.
     pub thread: String,

@@ -9,6 +9,7 @@ use crate::{DeclaredTable, TableSpec, Violation};
 
 /// Tables, in order of their names.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Tables {
     /// Up to a hundred: their items are counted where they are.
     pub tables: Vec<Table>,
@@ -18,6 +19,7 @@ pub struct Tables {
 
 /// A table as it is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Table {
     /// Its name.
@@ -63,6 +65,7 @@ pub struct Table {
 
 /// A global secondary index as it is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Index {
     /// Its name.
@@ -73,6 +76,7 @@ pub struct Index {
 
 /// Where a table is in its life.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "UPPERCASE")]
 pub enum TableStatus {
     /// Not every partition has had a leader yet.
@@ -99,6 +103,7 @@ impl TableStatus {
 
 /// What decides how a table is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub enum Owner {
     /// Clients, by CreateTable, UpdateTable and DeleteTable.
@@ -119,6 +124,7 @@ pub enum Owner {
 /// `recoverFrom` names, and refused with [`ArchiveFound`](super::Reason::ArchiveFound) if it has one from another cluster. The same
 /// holds for a table without recovery and its last backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct DeclareTable {
     /// The object: `namespace/name`.
@@ -163,6 +169,7 @@ impl DeclareTable {
 
 /// The object that owned a table is gone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct ReleaseTable {
     /// The object: `namespace/name`. If the table is not its own, or there is none, nothing is done, and that is no
@@ -174,6 +181,7 @@ pub struct ReleaseTable {
 
 /// What becomes of a table whose object is gone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub enum Fate {
     /// It serves on and has no owner: an object that describes it may take it over.
     Retain,

@@ -7,6 +7,7 @@ use super::Id;
 
 /// The tasks of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Tasks {
     /// All nodes, in order of their names.
@@ -15,6 +16,7 @@ pub struct Tasks {
 
 /// The tasks of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct NodeTasks {
     /// The node.
@@ -29,6 +31,7 @@ pub struct NodeTasks {
 
 /// A task that runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct Task {
     /// What it does, such as `feed` or `upload`.

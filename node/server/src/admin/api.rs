@@ -27,6 +27,8 @@ use crate::{audit, clock};
 mod access_keys;
 mod archive;
 mod deleted_tables;
+#[cfg(test)]
+mod openapi;
 mod regions;
 
 /// The most bytes of a command.
@@ -142,6 +144,7 @@ async fn no_reset() -> Response {
 
 /// An empty object.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Done {}
 
 /// Turns a body of at most so many bytes into an order, and has the cluster carry it out.
