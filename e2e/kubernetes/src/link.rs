@@ -4,10 +4,12 @@ use std::io;
 use std::time::Duration;
 
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
-use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
+
+use crate::listen::listen;
 
 /// The answer to an order.
 pub(crate) const DONE: &[u8] = b"HTTP/1.0 200 OK\r\n\r\n";
@@ -30,8 +32,8 @@ enum State {
 
 /// Passes connections on to this address, for ever.
 pub(crate) async fn run(target: &str) -> io::Result<()> {
-    let nodes = TcpListener::bind("0.0.0.0:7100").await?;
-    let orders = TcpListener::bind("0.0.0.0:8080").await?;
+    let nodes = listen(7100).await?;
+    let orders = listen(8080).await?;
     let state = watch::Sender::new(State::Open);
     loop {
         tokio::select! {

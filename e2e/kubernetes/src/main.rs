@@ -20,6 +20,7 @@ use crate::until::Until;
 mod cached;
 mod contested;
 mod link;
+mod listen;
 mod own;
 mod report;
 mod shared;

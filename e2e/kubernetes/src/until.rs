@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use tokio::io::AsyncWriteExt;
-use tokio::net::TcpListener;
 
 use crate::link::{DONE, read_order};
+use crate::listen::listen;
 
 /// After so many tries each, or when they are stopped.
 #[derive(Clone)]
@@ -31,7 +31,7 @@ impl Until {
 
     /// Stops the writers at the first request to the port 8080. An item would stop those of other regions, too.
     pub(crate) async fn stop_on_order(&self) -> io::Result<()> {
-        let (mut stream, _) = TcpListener::bind("0.0.0.0:8080").await?.accept().await?;
+        let (mut stream, _) = listen(8080).await?.accept().await?;
         read_order(&mut stream).await?;
         self.stop();
         stream.write_all(DONE).await
