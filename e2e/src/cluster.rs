@@ -315,6 +315,15 @@ impl Cluster {
     /// If it does not run.
     pub async fn pause(&mut self, at: usize) {
         self.running(at).signal("STOP").await;
+        // The other threads go on until the one that gets the signal has had a core.
+        let threads = format!("/proc/{}/task", self.process(at));
+        eventually("all threads to stop", READY_LIMIT, async || {
+            let all = std::fs::read_dir(&threads).ok()?.flatten();
+            let mut states =
+                all.filter_map(|it| std::fs::read_to_string(it.path().join("status")).ok());
+            states.all(|status| status.contains("\nState:\tT")).then_some(())
+        })
+        .await;
     }
 
     /// Lets a paused member go on (SIGCONT), as if no time had passed.
