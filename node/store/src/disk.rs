@@ -20,6 +20,7 @@
 //! - A tablet that comes in order is written once, straight to tables (`ingest`).
 //! - What background work may need of the disk is known before it is too late (`room`).
 //! - Tablets are dropped and their space comes back (`reclaim`). On a full disk, so does that of deleted keys (`rewrite`).
+//! - A damaged table leaves the disk with the last tablet that has keys in it (`damaged`).
 //! - What flushes and compactions have replaced is freed although no write follows (`replaced`).
 //!
 //! Never calls `clear()` (what is ingested after it is lost at the next start). After a failed write or sync
@@ -36,10 +37,12 @@ use stator_model::TabletId;
 
 use crate::engine::check_tablet;
 use crate::{
-    Batch, Engine, Error, FileSpan, Ingestion, KEYSPACES, Pressure, ReadView, Result, Value, batch,
+    Batch, Engine, Error, FileSpan, Ingestion, KEYSPACES, Pressure, ReadView, Result, TableFile,
+    Value, batch,
 };
 
 mod backlog;
+mod damaged;
 mod deleted;
 mod filter;
 mod format;
@@ -83,6 +86,7 @@ pub struct FjallEngine {
     keyspaces: Arc<[Keyspace]>,
     overdue: [overdue::Overdue; KEYSPACES as usize],
     dropped: Arc<filter::Dropped>,
+    live: damaged::Live,
     graveyard: reclaim::Graveyard,
     seen_versions: replaced::SeenVersions,
     search: Arc<search::Search>,
@@ -234,12 +238,17 @@ impl Engine for FjallEngine {
     }
 
     fn commit(&self, batch: Batch) -> Result<()> {
-        batch.writes().iter().try_for_each(|write| check_tablet(write.tablet()))?;
+        for writes in batch.writes().chunk_by(|one, next| one.tablet() == next.tablet()) {
+            let Some(tablet) = writes.first().map(batch::Write::tablet) else { continue };
+            check_tablet(tablet)?;
+            self.live.add(tablet);
+        }
         self.commit_unchecked(batch)?;
         self.written(self.memory.relieve(&self.db, &self.keyspaces))
     }
 
     fn ingest(self: Arc<Self>, tablet: TabletId) -> Result<Box<dyn Ingestion>> {
+        self.live.add(tablet);
         ingest::begin(self, tablet)
     }
 
@@ -287,6 +296,7 @@ impl Engine for FjallEngine {
             }
         }
         found.retain(|tablet| !dropped.contains(tablet));
+        self.live.complete(&found);
         Ok(found)
     }
 
@@ -307,6 +317,18 @@ impl Engine for FjallEngine {
             Some(FileSpan { first, last, values, bytes: about.file_size })
         });
         files.collect()
+    }
+
+    fn table_files(&self) -> Vec<TableFile> {
+        damaged::all(self)
+    }
+
+    fn is_sound(&self, file: &TableFile) -> Result<bool> {
+        damaged::is_sound(self, file)
+    }
+
+    fn damaged_files(&self) -> Vec<TableFile> {
+        damaged::known(self)
     }
 
     fn pressure(&self, keyspace: u8) -> Pressure {

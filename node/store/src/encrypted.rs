@@ -10,7 +10,8 @@ use stator_model::TabletId;
 
 use self::mask::Mask;
 use crate::{
-    Batch, Engine, Entries, Error, FileSpan, Ingestion, Pressure, ReadView, Result, Value,
+    Batch, Engine, Entries, Error, FileSpan, Ingestion, Pressure, ReadView, Result, TableFile,
+    Value,
 };
 
 /// The keys of all tablets at one moment.
@@ -136,6 +137,18 @@ impl Engine for EncryptedEngine {
             Some(FileSpan { first, last, ..file })
         };
         self.inner.files(tablet).into_iter().filter_map(plain).collect()
+    }
+
+    fn table_files(&self) -> Vec<TableFile> {
+        self.inner.table_files()
+    }
+
+    fn is_sound(&self, file: &TableFile) -> Result<bool> {
+        self.inner.is_sound(file)
+    }
+
+    fn damaged_files(&self) -> Vec<TableFile> {
+        self.inner.damaged_files()
     }
 
     fn pressure(&self, keyspace: u8) -> Pressure {

@@ -1,6 +1,7 @@
 //! What a store can do: the one interface in front of fjall and of its simulation.
 
-use std::ops::Bound;
+use std::ops::{Bound, RangeInclusive};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -126,6 +127,25 @@ pub trait Engine: Send + Sync {
         Vec::new()
     }
 
+    /// All files of its tables. None without a disk. Reads nothing of them.
+    fn table_files(&self) -> Vec<TableFile> {
+        Vec::new()
+    }
+
+    /// Reads all of a file, and compares its checksums. One that the store has replaced since is sound.
+    ///
+    /// # Errors
+    /// If it cannot be read for a reason that is not in the file.
+    fn is_sound(&self, _file: &TableFile) -> Result<bool> {
+        Ok(true)
+    }
+
+    /// The files in use in which a read or [`is_sound`](Self::is_sound) has found damage. [`free_replaced`](Self::free_replaced)
+    /// drops one when all tablets are dropped that it [may hold](TableFile::may_hold).
+    fn damaged_files(&self) -> Vec<TableFile> {
+        Vec::new()
+    }
+
     /// How far background work on a keyspace is behind. A caller that skips commits must ask again and again: that keeps the
     /// work going.
     fn pressure(&self, keyspace: u8) -> Pressure;
@@ -142,6 +162,27 @@ pub struct FileSpan {
     pub values: u64,
     /// Its size.
     pub bytes: u64,
+}
+
+/// A file of the store, whichever tablets it holds: see [`Engine::table_files`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TableFile {
+    /// Where it is.
+    pub path: PathBuf,
+    /// Its number in its keyspace.
+    pub id: u64,
+    /// Its size.
+    pub bytes: u64,
+    pub(crate) keyspace: u8,
+    /// Those of its first and its last key.
+    pub(crate) prefixes: RangeInclusive<u64>,
+}
+
+impl TableFile {
+    /// Whether a tablet lies within the range of its keys.
+    pub fn may_hold(&self, tablet: TabletId) -> bool {
+        tablet.keyspace == self.keyspace && self.prefixes.contains(&tablet.prefix)
+    }
 }
 
 /// A tablet that is being filled: see [`Engine::ingest`].

@@ -37,7 +37,7 @@ pub mod value;
 pub use batch::Batch;
 pub use change::ChangeRecord;
 pub use disk::{FjallEngine, Options, Persister, Usage};
-pub use engine::{Engine, Entries, FileSpan, Ingestion, KEYSPACES, Pressure, ReadView};
+pub use engine::{Engine, Entries, FileSpan, Ingestion, KEYSPACES, Pressure, ReadView, TableFile};
 pub use error::{Error, Result};
 pub use item::{ItemFlags, ItemHeader, StoredItem};
 pub use memory::MemoryEngine;

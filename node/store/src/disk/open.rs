@@ -149,6 +149,7 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
         keyspaces,
         overdue: std::array::from_fn(|_| Overdue::new(memtable)),
         dropped,
+        live: Default::default(),
         graveyard: reclaim::Graveyard::default(),
         seen_versions: Default::default(),
         search,

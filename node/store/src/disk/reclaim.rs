@@ -41,7 +41,7 @@ use super::FjallEngine;
 use super::backlog::is_compacting;
 use crate::batch::full_key;
 use crate::engine::{check_tablet, prefix_end};
-use crate::{Batch, Engine as _, ReadView as _, Result};
+use crate::{Batch, Engine as _, Error, ReadView as _, Result};
 
 /// How long to wait before looking again whether a flush has ended.
 const PAUSE: Duration = Duration::from_millis(2);
@@ -82,14 +82,28 @@ struct Grave {
 pub(super) fn drop_tablets(engine: &FjallEngine, tablets: &[TabletId]) -> Result<()> {
     tablets.iter().try_for_each(|&tablet| check_tablet(tablet))?;
     engine.check_poison()?;
-    let mut large = Vec::new();
+    engine.live.remove(tablets);
+    let (damaged, mut large) = (super::damaged::known(engine), Vec::new());
     for &tablet in tablets {
-        match deletion_of_small(engine, tablet)? {
-            Some(deletion) => engine.commit_unchecked(deletion)?,
-            None => large.push(tablet),
+        if damaged.iter().any(|file| file.keyspace == tablet.keyspace) {
+            drop_without_flush(engine, tablet)?;
+            continue;
+        }
+        match deletion_of_small(engine, tablet) {
+            Ok(Some(deletion)) => engine.commit_unchecked(deletion)?,
+            Ok(None) => large.push(tablet),
+            Err(Error::Unreadable { .. }) => drop_without_flush(engine, tablet)?,
+            Err(error) => return Err(error),
         }
     }
     engine.drop_with_flush(&large)
+}
+
+/// For a keyspace with a [damaged](super::damaged) table. What the memtable has of the tablet goes by a later [`reclaim`].
+fn drop_without_flush(engine: &FjallEngine, tablet: TabletId) -> Result<()> {
+    engine.dropped.add(&[tablet]);
+    drop_tables(engine, tablet.keyspace, &BTreeSet::from([tablet.prefix]))?;
+    mark(engine, engine.keyspace(tablet.keyspace)?)
 }
 
 /// What deletes all of a tablet; `None` if it holds much, has tables of its own, or a commit to its keyspace would wait.
@@ -163,8 +177,10 @@ fn forget_empty(engine: &FjallEngine, keyspace: u8, prefixes: &BTreeSet<u64>) ->
     let view = engine.view();
     for &prefix in prefixes {
         let tablet = TabletId { keyspace, prefix };
-        if !view.holds(tablet)? {
-            engine.dropped.forget(tablet);
+        match view.holds(tablet) {
+            Ok(false) => engine.dropped.forget(tablet),
+            Ok(true) | Err(Error::Unreadable { .. }) => {}
+            Err(error) => return Err(error),
         }
     }
     Ok(())
@@ -243,7 +259,7 @@ fn stretches(keyspace: &Keyspace, (start, end): &(Vec<u8>, Vec<u8>)) -> Vec<Rang
 }
 
 /// Drops the tables that lie within the ranges that `find` finds, which no new read needs. Returns whether there were any.
-fn drop_ranges(
+pub(super) fn drop_ranges(
     engine: &FjallEngine,
     id: u8,
     find: impl Fn(&Keyspace) -> Vec<Range>,

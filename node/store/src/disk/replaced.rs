@@ -21,6 +21,7 @@ pub(super) fn free(engine: &FjallEngine) -> Result<()> {
     if (0..KEYSPACES).any(|id| engine.pressure(id).should_skip()) {
         return Ok(());
     }
+    super::damaged::drop_unused(engine)?;
     for (id, seen) in (0..KEYSPACES).zip(&engine.seen_versions) {
         // Not at once: `deleted` has to find the files first, to free them in steps.
         let version = engine.keyspace(id)?.tree.current_version().id();

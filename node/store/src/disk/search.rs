@@ -1,10 +1,12 @@
 //! Finding the table file behind a failure.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use fjall::{AbstractTree, Keyspace};
+use fjall::{AbstractTree, Keyspace, LsmError};
+use rustix::io::Errno;
 
 use super::tables;
 use crate::Error;
@@ -14,12 +16,12 @@ use crate::error::{Damage, EngineFailure};
 /// does not answer.
 const MOST_READ: u64 = 4 << 30;
 
-/// The table files that were looked through because a read failed, and where each is damaged. A file is
-/// read once, however often a key in it is asked for. Not on disk: files do not heal, and a start looks
-/// anew.
+/// The table files that are known to be damaged, and where. Not on disk: a start looks anew.
 #[derive(Debug, Default)]
 pub(super) struct Search {
-    searched: Mutex<BTreeMap<PathBuf, Option<u64>>>,
+    damaged: Mutex<BTreeMap<PathBuf, u64>>,
+    /// Held while files are read for a failure, so that many reads that fail at once search once.
+    searching: Mutex<()>,
 }
 
 impl Search {
@@ -32,19 +34,25 @@ impl Search {
         last: Option<&[u8]>,
         failure: fjall::Error,
     ) -> Error {
+        if let fjall::Error::Io(error) | fjall::Error::Storage(LsmError::Io(error)) = &failure
+            && !is_damage(error)
+        {
+            return Error::read(failure);
+        }
         let version = keyspace.tree.current_version();
         let covering = version.iter_tables().filter(|table| {
             let range = &table.metadata.key_range;
             last.is_none_or(|last| **range.min() <= *last) && **range.max() >= *first
         });
+        let mut files: Vec<_> = covering.map(|table| table.path.to_path_buf()).collect();
+        let _searching = self.searching.lock().unwrap_or_else(PoisonError::into_inner);
+        files.sort_by_key(|file| !self.is_damaged(file));
+        let found = files.into_iter().find_map(|file| Some((self.check(&file).ok()??, file)));
         let source = EngineFailure(failure);
-        for table in covering {
-            let file = table.path.to_path_buf();
-            if let Some(offset) = self.damage(&file) {
-                return Error::Unreadable { file, offset, source };
-            }
+        match found {
+            Some((offset, file)) => Error::Unreadable { file, offset, source },
+            None => Error::Engine(source),
         }
-        Error::Engine(source)
     }
 
     /// The error of a write or sync. If it was refused because a worker of fjall has failed before, and
@@ -62,7 +70,7 @@ impl Search {
             for table in keyspace.tree.current_version().iter_tables() {
                 left = left.checked_sub(table.metadata.file_size)?;
                 let file = table.path.to_path_buf();
-                if let Some(offset) = self.damage(&file) {
+                if let Ok(Some(offset)) = self.check(&file) {
                     return Some(Error::Damage { file, offset, problem: Damage::Checksum });
                 }
             }
@@ -70,14 +78,43 @@ impl Search {
         None
     }
 
-    fn damage(&self, file: &PathBuf) -> Option<u64> {
-        let mut searched = self.searched.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = searched.get(file) {
-            return *known;
+    /// Where a file is damaged. Reads all of it, unless that is known. The caller holds a version that has the file.
+    pub(super) fn check(&self, file: &Path) -> io::Result<Option<u64>> {
+        if let Some(known) = self.damaged().get(file) {
+            return Ok(Some(*known));
         }
-        // A file that cannot be read at all is damaged from its beginning.
-        let damage = tables::first_misfit(file).unwrap_or(Some(0));
-        searched.insert(file.clone(), damage);
-        damage
+        let found = match tables::first_misfit(file) {
+            Err(error) if is_damage(&error) => Some(0),
+            read => read?,
+        };
+        self.damaged().extend(found.map(|offset| (file.to_path_buf(), offset)));
+        Ok(found)
+    }
+
+    pub(super) fn is_damaged(&self, file: &Path) -> bool {
+        self.damaged().contains_key(file)
+    }
+
+    /// Whether any file is known to be damaged.
+    pub(super) fn has_found(&self) -> bool {
+        !self.damaged().is_empty()
+    }
+
+    /// Forgets all files but these.
+    pub(super) fn retain(&self, is_kept: impl Fn(&Path) -> bool) {
+        self.damaged().retain(|file, _| is_kept(file));
+    }
+
+    fn damaged(&self) -> MutexGuard<'_, BTreeMap<PathBuf, u64>> {
+        self.damaged.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Whether a failure says something about the file, and not about the process, such as that it has too many files open.
+fn is_damage(error: &io::Error) -> bool {
+    use io::ErrorKind::{InvalidData, InvalidInput, NotFound, UnexpectedEof};
+    match Errno::from_io_error(error) {
+        Some(Errno::IO | Errno::BADMSG) | None => true,
+        Some(_) => matches!(error.kind(), NotFound | UnexpectedEof | InvalidData | InvalidInput),
     }
 }
