@@ -7,6 +7,7 @@ mod backoff;
 pub(crate) mod calls;
 pub(crate) mod catalog;
 pub(crate) mod consumer;
+pub(crate) mod damage;
 pub(crate) mod environment;
 pub(crate) mod feeds;
 pub mod held;

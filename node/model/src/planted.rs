@@ -303,6 +303,10 @@ defects! {
     /// A partition counts as too large whatever its size.
     SmallPartitionSplit,
 
+    // Repair.
+    /// A damaged replica goes on confirming entries, and then takes a snapshot that lacks them.
+    RebuildLosesEntries,
+
     // Throughput.
     /// A bank keeps half of the units that it grants, and grants them again.
     GrantedTwice,

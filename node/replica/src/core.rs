@@ -250,6 +250,7 @@ impl Core {
         }
         self.neighbours.greet(now, self.placement.is_low(), &mut self.to_peers);
         self.replicas.tick(|node| self.neighbours.is_silent(node));
+        self.repair(now);
         if self.placement.is_due(now) {
             self.place(now);
         }
@@ -257,6 +258,23 @@ impl Core {
         let waits = |group: &Group| group.is_unreported() || group.is_unaligned();
         let waiting = self.replicas.groups().filter(|(_, group)| waits(group));
         waiting.for_each(|(id, _)| self.to_compare.add(id));
+    }
+
+    /// Has groups with damage take a step. This node rebuilds one replica at a time: each lacks entries until its snapshot is sent.
+    fn repair(&mut self, now: Duration) {
+        let damaged =
+            self.replicas.groups().filter(|(_, group)| group.has_damage() || group.is_rebuilding());
+        let (mut due, mut may_begin) = (Vec::new(), true);
+        for (partition, group) in damaged {
+            due.push(partition);
+            may_begin &= !group.is_rebuilding();
+        }
+        for partition in due {
+            let Some(Replica { group, .. }) = self.replicas.activate(partition) else { continue };
+            let is_fit = |node| self.neighbours.has_room(node);
+            self.output.snapshots.extend(group.repair(may_begin, is_fit, now));
+            may_begin &= !group.is_rebuilding();
+        }
     }
 
     /// What a node does by itself about replicas, votes and leaders, once in a while.

@@ -22,6 +22,7 @@ mod log;
 mod membership;
 mod nodes;
 mod receive;
+mod repair;
 mod restore;
 mod send;
 mod snapshots;

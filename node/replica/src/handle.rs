@@ -39,6 +39,9 @@ pub struct ReplicaHandle {
     ended: AtomicBool,
     has_only_streams: AtomicBool,
     asleep: AtomicBool,
+    is_damaged: AtomicBool,
+    /// It leads, and no healthy replica could take over.
+    is_last_copy: AtomicBool,
     /// Until when no other node can lead, in microseconds; [`FOR_EVER`] if none ever can.
     lease: AtomicU64,
     /// Up to when all that was acknowledged anywhere is applied here, in microseconds; 0 if that is not known.
@@ -110,6 +113,8 @@ impl ReplicaHandle {
                 state.description_version == DescriptionVersion::LAST,
             ),
             asleep: AtomicBool::new(false),
+            is_damaged: AtomicBool::new(false),
+            is_last_copy: AtomicBool::new(false),
             lease: AtomicU64::new(0),
             complete: AtomicU64::new(0),
             leader: AtomicU64::new(NO_NODE),
@@ -163,7 +168,27 @@ impl ReplicaHandle {
     pub fn vouches_for(&self, place: &Place) -> bool {
         self.covers(place)
             && !self.has_ended()
+            && !self.must_yield()
             && (place.is_of_stream() || !self.has_only_streams())
+    }
+
+    /// Notes that the tablet does not hold what it should. The group rebuilds the replica, which then has another handle.
+    pub fn mark_damaged(&self) {
+        self.is_damaged.store(true, Ordering::Release);
+    }
+
+    /// Whether it was [marked](Self::mark_damaged).
+    pub fn is_damaged(&self) -> bool {
+        self.is_damaged.load(Ordering::Acquire)
+    }
+
+    /// Whether it is damaged, and leaves requests and snapshots to other replicas. A last copy serves what it can.
+    pub fn must_yield(&self) -> bool {
+        self.is_damaged() && !self.is_last_copy.load(Ordering::Acquire) && self.lease().is_some()
+    }
+
+    pub(crate) fn set_last_copy(&self, is_last_copy: bool) {
+        self.is_last_copy.store(is_last_copy, Ordering::Release);
     }
 
     /// Whether it has applied the deletion of its table.
@@ -376,6 +401,7 @@ impl ReplicaHandle {
             micros => now() <= Duration::from_micros(micros).saturating_add(bound),
         };
         match (is_fresh, self.is_serving()) {
+            _ if self.must_yield() => ReadPoint::NotServing,
             (true, _) if !self.has_ended() => ReadPoint::Now,
             (_, true) => ReadPoint::Unproven,
             (_, false) => ReadPoint::NotServing,
@@ -447,6 +473,7 @@ impl ReplicaHandle {
     pub(crate) fn retire(&self) {
         self.serving.store(false, Ordering::Release);
         self.set_lease(Duration::ZERO);
+        self.set_last_copy(false);
         self.forget_index_statuses();
         self.watches.doubt(self.partition);
         self.wake_up_to(LogIndex::new(u64::MAX));

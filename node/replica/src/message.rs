@@ -195,6 +195,9 @@ pub struct HeartbeatAnswer {
     /// It sleeps from now on.
     #[prost(bool, tag = "8")]
     pub sleeps: bool,
+    /// Its tablet is damaged: it asks to be rebuilt, and not to lead.
+    #[prost(bool, tag = "9")]
+    pub is_damaged: bool,
 }
 
 /// A message of Raft that is not a heartbeat.
@@ -500,6 +503,7 @@ mod tests {
                 round: 6,
                 stamp: 7,
                 sleeps: true,
+                is_damaged: false,
             }],
             raft: vec![
                 raft(Body::Append(Append {

@@ -108,7 +108,7 @@ impl SnapshotOrder {
         let tablet = self.handle.tablet();
         let view = engine.snapshot()?;
         // IMPORTANT: after the view was taken. A tablet is dropped once its replica has ended, in parts.
-        if self.handle.has_ended() {
+        if self.handle.has_ended() || self.handle.must_yield() {
             return Ok(false);
         }
         let Some(state) = view.get(tablet, &keys::state_key(self.partition()))? else {

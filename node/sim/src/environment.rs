@@ -425,6 +425,8 @@ impl Environment for Surroundings {
             | Observation::RegionTrouble { .. }
             | Observation::JobWaits { .. }
             | Observation::JobDenied { .. }
+            | Observation::ReplicaDamaged { .. }
+            | Observation::ReplicaRebuilt(_)
             | Observation::TaskFailed { .. }
             | Observation::TaskRecovered { .. }
             | Observation::PolicyWarning { .. }

@@ -230,6 +230,7 @@ impl Pace {
             | Listed::Upkeep
             | Listed::AbandonedTransactions
             | Listed::TransactionRows
+            | Listed::Repair
             | Listed::SidecarWatches => Self::Periodic,
             Listed::Ship(..) | Listed::Members(_) | Listed::Tombstones => Self::Linked,
         }

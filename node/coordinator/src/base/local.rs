@@ -16,6 +16,7 @@ use stator_route::Attempt;
 use tokio::sync::oneshot;
 
 use crate::base::attempts::{self, Waiting};
+use crate::base::damage;
 use crate::base::known::oldest;
 use crate::{Environment, Observation, loads, throughput, within};
 
@@ -85,11 +86,18 @@ pub(crate) async fn submit(
 /// Has the core evaluate a command, and pays for it; `None` if there is no answer in time.
 async fn ask_core(
     env: &impl Environment,
-    handle: &ReplicaHandle,
+    handle: &Arc<ReplicaHandle>,
     command: Box<ItemCommand>,
     deadline: Duration,
 ) -> Result<Option<Answer>, ApiError> {
     let partition = handle.partition();
+    let to_another = |command| {
+        let leader = handle.leader().filter(|leader| *leader != env.id());
+        Ok(Some(Answer::NotDone(NotDone::NotLeader(leader), Some(command))))
+    };
+    if handle.must_yield() {
+        return to_another(command);
+    }
     if command.adds_data() && handle.is_serving() {
         env.has_room()?;
     }
@@ -103,6 +111,9 @@ async fn ask_core(
     };
     env.step().await;
     let prefetched = prefetch(env.engine(), handle, &command);
+    if damage::is_met(env, handle, &prefetched) {
+        return to_another(command);
+    }
     let prefetched = readable(env, partition, prefetched)?;
     env.step().await;
     let location = command.location().clone();
@@ -168,7 +179,7 @@ pub(crate) async fn look_up(
     let Some(handle) = holder(env, partition, |it| it.covers(&part.place)) else {
         return Ok(None);
     };
-    if !may_read(env, &handle, part.consistent, deadline).await {
+    if handle.must_yield() || !may_read(env, &handle, part.consistent, deadline).await {
         return Ok(None);
     }
     // IMPORTANT: before the store is read.
@@ -183,7 +194,11 @@ pub(crate) async fn look_up(
         None => None,
     };
     env.step().await;
-    let found = readable(env, partition, read(env.engine(), &handle, &part.place))?;
+    let found = read(env.engine(), &handle, &part.place);
+    if damage::is_met(env, &handle, &found) {
+        return Ok(None);
+    }
+    let found = readable(env, partition, found)?;
     env.step().await;
     if planted!(IntentsReadLate) && handle.may_have_intents() {
         attempts::make_way(env, &handle, part, deadline).await?;

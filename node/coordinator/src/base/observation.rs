@@ -146,6 +146,15 @@ pub enum Observation {
         /// What it is, and what happens now.
         what: String,
     },
+    /// A replica here is damaged. It serves no more, unless it is the last copy.
+    ReplicaDamaged {
+        /// Its partition.
+        partition: PartitionId,
+        /// What was found.
+        why: String,
+    },
+    /// A damaged replica here has been replaced.
+    ReplicaRebuilt(PartitionId),
     /// A task has failed, and is retried. The same failure is not reported again.
     TaskFailed {
         /// Its kind and its subject.

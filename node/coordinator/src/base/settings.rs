@@ -153,4 +153,9 @@ impl Intervals {
         upkeep: Duration::from_secs(10),
         load: Duration::from_secs(5),
     };
+
+    /// Of tasks that look for work which should not wait: a second on a server.
+    pub(crate) fn short(self) -> Duration {
+        (self.load / 5).min(Duration::from_secs(1))
+    }
 }

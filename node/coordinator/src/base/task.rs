@@ -50,6 +50,8 @@ pub enum Task {
     Members(TableId),
     /// Drops the tombstones of global tables.
     Tombstones,
+    /// Marks the replicas in damaged files, and follows their repair.
+    Repair,
 }
 
 /// Where a task runs on a server.
@@ -110,6 +112,7 @@ impl Task {
             | Self::Inventory
             | Self::MergePacks
             | Self::ExpireJobs
+            | Self::Repair
             | Self::Tombstones => String::new(),
         }
     }

@@ -130,7 +130,8 @@ impl Group {
     /// The leader's heartbeat carried this about sleep.
     pub(super) fn follow_to_rest(&mut self, end: u64) {
         self.wake();
-        if end != 0 && !self.restoration.is_under_way() && self.has_all(end) {
+        let is_whole = !self.restoration.is_under_way() && !self.handle.is_damaged();
+        if end != 0 && is_whole && self.has_all(end) {
             self.fall_asleep();
         }
     }

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use raft::{RawNode, StateRole};
 use stator_model::{LogIndex, ReplicaId, Term, planted};
 
+use super::repair::Repairs;
 use crate::entry::WriteSet;
 use crate::event::NotDone;
 use crate::fresh::Stamps;
@@ -34,6 +35,7 @@ pub(super) struct Leadership {
     pub(super) proofs: Proofs,
     pub(super) stamps: Stamps,
     pub(super) proposals: Proposals,
+    pub(super) repairs: Repairs,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,6 +59,7 @@ impl Leadership {
             proofs: Proofs::after(round),
             stamps: Stamps::default(),
             proposals: Proposals::default(),
+            repairs: Repairs::default(),
         }
     }
 

@@ -9,7 +9,7 @@ use stator_model::{NodeId, ReplicaId, planted};
 
 use super::wire::{self, Beat, Outgoing, Own};
 use super::{Group, Leadership};
-use crate::message::{Body, PeerBatches, TimeoutNow};
+use crate::message::{Body, PeerBatches, RaftMessage, TimeoutNow};
 use crate::snapshot::{Address, SnapshotOrder};
 
 impl Group {
@@ -33,7 +33,8 @@ impl Group {
     /// which may always be just before this is asked.
     pub(crate) fn may_give_way(&self, to: ReplicaId, tenure: Duration, now: Duration) -> bool {
         let has_served = self.serving().is_some_and(|it| it.has_served_for(tenure, now));
-        has_served && !self.is_handing_over() && !self.is_sending() && self.has_applied_entries(to)
+        let is_able = self.has_applied_entries(to) && !self.is_known_damaged(to);
+        has_served && !self.is_handing_over() && !self.is_sending() && is_able
     }
 
     /// Whether a member is there and has so much of the log that it may be counted on.
@@ -43,7 +44,7 @@ impl Group {
     }
 
     /// Whether a member has all entries that are applied here.
-    fn has_applied_entries(&self, member: ReplicaId) -> bool {
+    pub(super) fn has_applied_entries(&self, member: ReplicaId) -> bool {
         let raft = &self.raft.raft;
         raft.prs().get(member.get()).is_some_and(|it| it.matched >= raft.raft_log.applied)
     }
@@ -60,7 +61,11 @@ impl Group {
         // IMPORTANT: without a lease others may have committed more.
         let is_sure = self.is_leading() && (now < self.lease() || planted!(EchoWithoutLease));
         let (committed, rest) = (self.committed(), self.rest());
-        let own = Own { stamp: self.freshness.stamp(now), sleeps: self.is_asleep() };
+        let own = Own {
+            stamp: self.freshness.stamp(now),
+            sleeps: self.is_asleep(),
+            is_damaged: self.handle.is_damaged(),
+        };
         for mut message in messages {
             let Some(node) = self.nodes.of(message.to) else { continue };
             let (to, last_round) = (message.to, &mut self.last_round);
@@ -77,6 +82,8 @@ impl Group {
             match wire::outgoing(self.partition, &mut message, own, beat) {
                 Outgoing::Heartbeat(heartbeat) => batches.heartbeat(node, heartbeat),
                 Outgoing::HeartbeatAnswer(answer) => batches.heartbeat_answer(node, answer),
+                Outgoing::Raft(RaftMessage { body: Some(Body::Append(_)), .. })
+                    if self.withholds_entries(to) => {}
                 Outgoing::Raft(message) => {
                     if let Some(Body::TimeoutNow(TimeoutNow {})) = message.body
                         && !planted!(LeaseKeptAfterTransfer)

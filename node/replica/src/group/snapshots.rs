@@ -20,6 +20,11 @@ impl SentSnapshots {
         self.0.insert(to, None);
     }
 
+    /// Whether one is on its way to this follower.
+    pub(super) fn has(&self, to: u64) -> bool {
+        self.0.contains_key(&to)
+    }
+
     /// Whether none is on its way.
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()

@@ -44,6 +44,8 @@ pub(super) struct Own {
     pub(super) stamp: u64,
     /// Whether the sender sleeps.
     pub(super) sleeps: bool,
+    /// Whether its tablet is damaged.
+    pub(super) is_damaged: bool,
 }
 
 /// Our form of a message of raft. `beat` is asked for a heartbeat only, `own` goes with an answer to one.
@@ -62,8 +64,9 @@ pub(super) fn outgoing(
             return Outgoing::Heartbeat(beat);
         }
         MessageType::MsgHeartbeatResponse => {
-            let (round, Own { stamp, sleeps }) = (round_of(&message.context), own);
-            let answer = HeartbeatAnswer { group, to, from, term, commit, round, stamp, sleeps };
+            let (round, Own { stamp, sleeps, is_damaged }) = (round_of(&message.context), own);
+            let answer =
+                HeartbeatAnswer { group, to, from, term, commit, round, stamp, sleeps, is_damaged };
             return Outgoing::HeartbeatAnswer(answer);
         }
         MessageType::MsgAppend => Body::Append(append(message)),

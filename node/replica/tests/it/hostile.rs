@@ -217,6 +217,7 @@ fn any_message() -> impl Strategy<Value = PeerMessage> {
             round,
             stamp,
             sleeps,
+            is_damaged: stamp % 2 == 1,
         },
     );
     let ready = prop::collection::vec(0..4_u64, 0..2);

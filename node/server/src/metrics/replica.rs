@@ -32,6 +32,8 @@ pub(crate) struct ReplicaMetrics {
     index_delay: Histogram,
     unsent: IntCounter,
     refused: IntCounter,
+    damaged: IntCounter,
+    rebuilt: IntCounter,
 }
 
 impl ReplicaMetrics {
@@ -86,6 +88,16 @@ impl ReplicaMetrics {
                 "stator_replica_messages_refused_total",
                 "Invalid Raft messages from other nodes.",
             )?,
+            damaged: counter(
+                registry,
+                "stator_replica_damaged_total",
+                "Replicas on this node that were found damaged. If it rises again and again, replace the disk.",
+            )?,
+            rebuilt: counter(
+                registry,
+                "stator_replica_rebuilt_total",
+                "Damaged replicas on this node that were rebuilt, moved or deleted.",
+            )?,
         })
     }
 
@@ -117,6 +129,16 @@ impl ReplicaMetrics {
     /// Counts a message that could not be sent.
     pub(crate) fn unsent(&self) {
         self.unsent.inc();
+    }
+
+    /// Counts a replica that is damaged.
+    pub(crate) fn damaged(&self) {
+        self.damaged.inc();
+    }
+
+    /// Counts one that has been replaced.
+    pub(crate) fn rebuilt(&self) {
+        self.rebuilt.inc();
     }
 
     /// Counts an invalid message.

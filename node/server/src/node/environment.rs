@@ -246,6 +246,14 @@ impl Environment for Node {
                     );
                 }
             }
+            Observation::ReplicaDamaged { partition, why } => {
+                tracing::error!(%partition, why, "a replica is damaged: it is rebuilt from a healthy one, if there is one");
+                self.metrics.damaged();
+            }
+            Observation::ReplicaRebuilt(partition) => {
+                tracing::info!(%partition, "a damaged replica has been replaced");
+                self.metrics.rebuilt();
+            }
             Observation::TaskFailed { task, why } => {
                 tracing::info!(task, why, "a task fails, and is retried");
             }

@@ -1,0 +1,151 @@
+//! Damaged replicas: a leader hands over, and a follower is rebuilt in its place (ADR 34).
+//!
+//! ```text
+//! follower answers heartbeats with "damaged" ──► the leader sends it no more entries ──► and applies those that it has sent
+//!                                                                                                   │
+//! follower takes the snapshot in place of its tablet and its log ◄──── one snapshot, which has all of them
+//! ```
+//!
+//! The replica keeps its id, its term and its vote, so the members never change. Only the damage of a tablet is repaired: the log is
+//! sound, and the replica counts for every majority except while its entries are withheld. That ends as soon as the others need it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use raft::ProgressState;
+use stator_model::{NodeId, ReplicaId, planted};
+
+use super::Group;
+use crate::snapshot::{Address, SnapshotOrder};
+
+/// What a leader knows of damage in its group.
+#[derive(Default)]
+pub(super) struct Repairs {
+    /// The last answer of each member that has answered in this term.
+    is_damaged: BTreeMap<u64, bool>,
+    rebuild: Option<Rebuild>,
+}
+
+/// A member that is being rebuilt.
+#[derive(Clone, Copy)]
+struct Rebuild {
+    member: u64,
+    /// The last entry that it may have; `None` once the snapshot is ordered.
+    waits_for: Option<u64>,
+}
+
+impl Repairs {
+    /// A member has answered a heartbeat.
+    pub(super) fn answered(&mut self, member: u64, is_damaged: bool) {
+        self.is_damaged.insert(member, is_damaged);
+        self.rebuild.take_if(|it| it.member == member && !is_damaged);
+    }
+
+    fn damaged(&self) -> impl Iterator<Item = u64> {
+        self.is_damaged.iter().filter(|(_, is_damaged)| **is_damaged).map(|(member, _)| *member)
+    }
+}
+
+impl Group {
+    fn repairs(&self) -> Option<&Repairs> {
+        self.leadership.as_ref().map(|leadership| &leadership.repairs)
+    }
+
+    /// Whether this replica is damaged, or leads one that is.
+    pub(crate) fn has_damage(&self) -> bool {
+        self.handle.is_damaged() || self.repairs().is_some_and(|it| it.damaged().next().is_some())
+    }
+
+    /// Whether it rebuilds a member.
+    pub(crate) fn is_rebuilding(&self) -> bool {
+        self.repairs().is_some_and(|it| it.rebuild.is_some())
+    }
+
+    pub(super) fn is_known_damaged(&self, member: ReplicaId) -> bool {
+        self.repairs().is_some_and(|it| it.damaged().any(|id| id == member.get()))
+    }
+
+    pub(super) fn withholds_entries(&self, member: u64) -> bool {
+        let rebuild = self.repairs().and_then(|it| it.rebuild);
+        rebuild.is_some_and(|it| it.member == member) && !planted!(RebuildLosesEntries)
+    }
+
+    /// Takes the next step about damage. `is_fit` says which nodes answer and have room. Returns the snapshot that is due.
+    pub(crate) fn repair(
+        &mut self,
+        may_begin: bool,
+        is_fit: impl Fn(NodeId) -> bool,
+        now: Duration,
+    ) -> Option<SnapshotOrder> {
+        let (own, members) = (self.replica.get(), self.raft.raft.prs());
+        let others = members.iter().map(|(id, _)| *id).filter(|id| *id != own);
+        let mut fit: Vec<u64> =
+            others.filter(|id| self.nodes.of(*id).is_some_and(&is_fit)).collect();
+        fit.sort_unstable();
+        if let Some(leadership) = &mut self.leadership {
+            leadership.repairs.is_damaged.retain(|id, _| fit.contains(id));
+        }
+        if self.handle.is_damaged() {
+            self.wake();
+            self.set_rebuild(None);
+            self.give_way(&fit, now);
+            return None;
+        }
+        let Some(rebuild) = self.next_rebuild(may_begin, &fit) else {
+            self.set_rebuild(None);
+            return None;
+        };
+        self.wake();
+        let is_due = rebuild.waits_for.is_some_and(|last| self.taken_in().get() >= last);
+        let waits_for = rebuild.waits_for.filter(|_| !is_due);
+        self.set_rebuild(Some(Rebuild { waits_for, ..rebuild }));
+        let node = self.nodes.of(rebuild.member).filter(|_| is_due)?;
+        self.sent_snapshots.begin(rebuild.member);
+        let (to, term) = (ReplicaId::new(rebuild.member), self.raft.raft.term);
+        let address = Address { to, from: self.replica, term };
+        Some(SnapshotOrder { node, address, handle: Arc::clone(&self.handle) })
+    }
+
+    fn set_rebuild(&mut self, rebuild: Option<Rebuild>) {
+        if let Some(leadership) = &mut self.leadership {
+            leadership.repairs.rebuild = rebuild;
+        }
+    }
+
+    /// Has a healthy voter lead in place of this damaged replica. If there is none, this is the last copy.
+    fn give_way(&mut self, fit: &[u64], now: Duration) {
+        let Some(leadership) = self.serving() else { return };
+        let (raft, answers) = (&self.raft.raft, &leadership.repairs.is_damaged);
+        let voters = || fit.iter().copied().filter(|id| raft.prs().conf().voters().contains(*id));
+        let matched = |id: &u64| raft.prs().get(*id).map_or(0, |member| member.matched);
+        // One that needs a snapshot would get it from here.
+        let has_log = |id: &u64| matched(id) + 1 >= raft.raft_log.first_index();
+        let healthy = voters().filter(|id| answers.get(id) == Some(&false) && has_log(id));
+        let successor = healthy.max_by_key(matched).and_then(|id| self.nodes.of(id));
+        let all_have_answered = voters().all(|id| answers.contains_key(&id));
+        self.handle.set_last_copy(successor.is_none() && all_have_answered);
+        if let Some(node) = successor.filter(|_| !self.is_handing_over()) {
+            self.transfer(node, now);
+        }
+    }
+
+    /// The rebuild that goes on, or begins now.
+    fn next_rebuild(&self, may_begin: bool, fit: &[u64]) -> Option<Rebuild> {
+        let (repairs, raft) = (&self.serving()?.repairs, &self.raft.raft);
+        let follows =
+            |id: &u64| raft.prs().get(*id).is_some_and(|it| it.state == ProgressState::Replicate);
+        let can_be_spared = |member: u64| {
+            let others = fit.iter().copied().filter(|id| *id != member && follows(id));
+            fit.contains(&member) && raft.prs().has_quorum(&others.chain([raft.id]).collect())
+        };
+        if let Some(rebuild) = repairs.rebuild {
+            let is_lost = rebuild.waits_for.is_none() && !self.sent_snapshots.has(rebuild.member);
+            return (!is_lost && can_be_spared(rebuild.member)).then_some(rebuild);
+        }
+        let is_ready =
+            |id: &u64| can_be_spared(*id) && self.has_applied_entries(ReplicaId::new(*id));
+        let member = repairs.damaged().find(is_ready).filter(|_| may_begin)?;
+        Some(Rebuild { member, waits_for: Some(raft.raft_log.last_index()) })
+    }
+}
