@@ -14,8 +14,8 @@ use stator_admin::api::{
     AccessKeys, Backup, BackupObject, Backups, CheckArchive, Checked, Clusters, Command, Contents,
     DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, DeletedTables, Explain,
     Explanation, Id, KeyChange, Membership, NewAccessKey, NewBackup, Nodes, Partition, Partitions,
-    Refused, Regions, ReleaseTable, Replicas, Reset, RestoreArchived, ScaleUnits, SlowRequests,
-    Status, Store, Stores, Table, Tables, Tasks,
+    Refused, Regions, ReleaseTable, Replicas, Reset, RestoreArchived, ScaleUnits, Scrub,
+    SlowRequests, Status, Store, Stores, Table, Tables, Tasks,
 };
 use stator_model::PartitionId;
 
@@ -85,6 +85,16 @@ impl Client {
     /// The background tasks of all nodes.
     pub async fn tasks(&self) -> Result<Tasks, Error> {
         self.get("/v1/tasks").await
+    }
+
+    /// Has all nodes begin a scrub, unless they are at one.
+    pub async fn begin_scrub(&self) -> Result<Scrub, Error> {
+        self.send(Method::POST, "/v1/scrub", None::<&()>).await
+    }
+
+    /// How far that is.
+    pub async fn scrub(&self) -> Result<Scrub, Error> {
+        self.get("/v1/scrub").await
     }
 
     /// All nodes.

@@ -27,6 +27,7 @@ mod object_store;
 mod refused;
 mod region;
 mod scaling;
+mod scrub;
 mod slow;
 mod table;
 mod task;
@@ -58,6 +59,7 @@ pub use region::{
     DeclareRemote, DeclareReplicas, REGIONS_LEVEL, Regions, Remote, Replica, Replicas,
 };
 pub use scaling::{Policy, ScaleUnits, Scaled, Target, Units};
+pub use scrub::{NodeScrub, Scrub, ScrubProgress};
 pub use slow::{SlowRequest, SlowRequests, SlowStep};
 pub use table::{DeclareTable, Fate, Index, Owner, ReleaseTable, Table, TableStatus, Tables};
 pub use task::{NodeTasks, Task, Tasks};

@@ -57,6 +57,8 @@ impl FeatureLevel {
     pub const S3_OPTIONS: Self = Self(14);
     /// Nodes ask each other for their tasks.
     pub const TASKS: Self = Self(14);
+    /// Nodes compare their replicas.
+    pub const SCRUB: Self = Self(14);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(15);
 

@@ -3,7 +3,7 @@
 //! | layer | modules | may use |
 //! |---|---|---|
 //! | entry points | [`items`], [`tables`], `backups`, [`admin`], [`declared`], [`serve`], [`tasks`] | all below, and each other without a cycle |
-//! | features | [`archive`], [`expiry`], [`indexes`], [`regions`], `repair`, [`sidecars`], [`splits`], [`transactions`], [`transfer`], [`upkeep`] | the base; `transfer` also the archive |
+//! | features | [`archive`], [`expiry`], [`indexes`], [`regions`], `repair`, [`scrub`], [`sidecars`], [`splits`], [`transactions`], [`transfer`], [`upkeep`] | the base; `transfer` also the archive |
 //! | base | `base` | nothing above |
 //!
 //! A test checks that table (ADR 33).
@@ -25,6 +25,7 @@ pub mod items;
 mod layers;
 pub mod regions;
 mod repair;
+pub mod scrub;
 pub mod serve;
 pub mod sidecars;
 pub mod splits;

@@ -13,6 +13,8 @@ use crate::{Environment, Observation, Task};
 
 /// Partitions that a message names, at most.
 const NAMED: usize = 5;
+/// For so many rounds a replica keeps the view of a digest that no scrub asks for. It holds old files on the disk.
+const DIGEST_ROUNDS: u32 = 30;
 
 /// Looks for damage, for ever.
 pub(crate) async fn run(env: &impl Environment) {
@@ -20,6 +22,7 @@ pub(crate) async fn run(env: &impl Environment) {
         env.sleep(env.settings().intervals.short()).await;
         let files = env.read_apart(|engine| engine.damaged_files()).await.unwrap_or_default();
         mark(env, &files);
+        env.view(|view| view.replicas.values().for_each(|it| it.expire_digest(DIGEST_ROUNDS)));
         let (rebuilt, waiting) = {
             let mut known = env.shared().state::<Damaged>().lock();
             let ended: Vec<_> = known.extract_if(.., |handle| handle.has_ended()).collect();

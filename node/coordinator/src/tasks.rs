@@ -13,14 +13,21 @@ pub use self::report::{answer, of_cluster, of_node};
 use crate::base::status::{Running, Status};
 use crate::{Environment, Task, Thread};
 use crate::{
-    archive, expiry, indexes, regions, repair, sidecars, splits, transactions, transfer, upkeep,
+    archive, expiry, indexes, regions, repair, scrub, sidecars, splits, transactions, transfer,
+    upkeep,
 };
 
 /// The tasks that a thread of this node is to run now, in an order that depends on the view alone.
 pub fn wanted(view: &Published, thread: Thread) -> Vec<Task> {
     match thread {
         Thread::Requests => {
-            let always = vec![Task::Expiry, Task::WatchSplits, Task::SidecarWatches, Task::Repair];
+            let always = vec![
+                Task::Expiry,
+                Task::WatchSplits,
+                Task::SidecarWatches,
+                Task::Repair,
+                Task::Scrub,
+            ];
             [indexes::tasks(view), splits::tasks(view), regions::tasks(view), always].concat()
         }
         Thread::Upkeep => vec![Task::Upkeep, Task::AbandonedTransactions, Task::TransactionRows],
@@ -55,6 +62,7 @@ async fn run(env: &impl Environment, task: Task) {
         }
         Task::Members(table) => Box::pin(regions::round::run(env, table)).await,
         Task::Repair => Box::pin(repair::run(env)).await,
+        Task::Scrub => Box::pin(scrub::run(env)).await,
         Task::Tombstones => Box::pin(regions::sweep::run(env)).await,
     }
 }

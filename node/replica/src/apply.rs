@@ -21,8 +21,9 @@ use stator_model::{
     DescriptionVersion, KeyHash, LocalIndexId, LogIndex, PartitionId, TabletId, Term, planted,
 };
 use stator_store::state::{ConfState, IndexTotals, LastSplit, OpenShard, Origin, PartitionState};
-use stator_store::{Batch, Engine, keys};
+use stator_store::{Batch, Digester, Engine, keys};
 
+use crate::digest::{self, Digest};
 use crate::entry::{IndexCount, Split, WriteSet};
 use crate::handle::ReplicaHandle;
 use crate::machine::{Deferred, Fate};
@@ -317,6 +318,7 @@ impl Applier {
                 });
             }
             (state.applied, state.applied_term) = (entry.index, entry.term);
+            let wants_digest = entry.writes.as_ref().is_some_and(digest::is_requested);
             let fate = match entry.writes {
                 None => {
                     // Or a change of members, which may come with it: the leader from there on needs the state.
@@ -341,6 +343,14 @@ impl Applier {
             state.conf_state =
                 entry.members.unwrap_or_else(|| std::mem::take(&mut state.conf_state));
             staged.settled.extend(entry.deferred.into_iter().map(|deferred| (deferred, fate)));
+            if wants_digest {
+                // The batch ends here, so that the view has this entry and no later one.
+                staged.batch.put(handle.tablet(), &keys::state_key(partition), state.encode());
+                self.engine.commit(std::mem::take(&mut staged.batch))?;
+                let own = (partition, state.range.clone());
+                let digester = Digester::new(self.engine.snapshot()?, handle.tablet(), own);
+                handle.set_digest(Digest::new(entry.index, digester));
+            }
         }
         if planted!(AppliedTooEarly) {
             let mut alone = Batch::default();

@@ -8,7 +8,7 @@
 //! or its partition may have been split.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -20,6 +20,7 @@ use stator_model::{
 use stator_operation::read::Place;
 use stator_store::state::{IndexTotals, PartitionState};
 
+use crate::digest::Digest;
 use crate::intents::Intents;
 use crate::lag::IndexStatus;
 use crate::watches::Watches;
@@ -68,6 +69,7 @@ pub struct ReplicaHandle {
     /// For each slot of items, an entry after which none of them was deleted.
     deletes: [AtomicU64; DELETE_SLOTS],
     waiting: Mutex<Vec<(LogIndex, Wake)>>,
+    digest: Mutex<Option<Arc<Digest>>>,
     meter: Meter,
     watches: Watches,
 }
@@ -131,6 +133,7 @@ impl ReplicaHandle {
             highest: AtomicU64::new(0),
             deletes: std::array::from_fn(|_| AtomicU64::new(applied.get())),
             waiting: Mutex::new(Vec::new()),
+            digest: Mutex::new(None),
             meter: Meter::default(),
             watches: Watches::default(),
         }
@@ -277,6 +280,20 @@ impl ReplicaHandle {
     /// The entry at this index deletes an item.
     pub(crate) fn note_delete(&self, location: &[u8], index: LogIndex) {
         self.delete_slot(location).store(index.get(), Ordering::Release);
+    }
+
+    /// The digest that was requested last.
+    pub fn digest(&self) -> Option<Arc<Digest>> {
+        self.digest.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn set_digest(&self, digest: Digest) {
+        *self.digest.lock().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(digest));
+    }
+
+    /// Drops the digest, and the view that it pins, if no step of it was taken during so many calls.
+    pub fn expire_digest(&self, calls: u32) {
+        self.digest.lock().unwrap_or_else(PoisonError::into_inner).take_if(|it| it.age() >= calls);
     }
 
     /// What this replica serves.

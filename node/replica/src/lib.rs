@@ -22,6 +22,7 @@ pub mod archive;
 mod changes;
 mod clear;
 mod core;
+pub mod digest;
 mod entry;
 mod event;
 pub mod expiry;

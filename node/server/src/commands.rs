@@ -14,6 +14,7 @@ mod find;
 mod object_store;
 pub(crate) mod recover;
 mod regions;
+mod scrub;
 mod show;
 mod target;
 mod tasks;
@@ -108,6 +109,7 @@ impl AdminCli {
                 let all = self.client.tasks().await?;
                 self.show(&all, || tasks::table(&all));
             }
+            AdminCommand::Scrub => return self.scrub().await,
             AdminCommand::Nodes => {
                 let nodes = self.client.nodes().await?;
                 self.show(&nodes, || show::nodes(&nodes.nodes, clock::wall()));

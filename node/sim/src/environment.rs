@@ -403,8 +403,10 @@ impl Environment for Surroundings {
             Observation::Misunderstood { from, what, error } => {
                 inner.traces.strange = Some(format!("{what} of {from} is not understood: {error}"));
             }
-            // The bucket of the simulator loses nothing.
-            Observation::BackupDamaged { .. } => inner.traces.strange = Some(format!("{what:?}")),
+            // Neither the bucket nor the stores of the simulator lose anything.
+            Observation::BackupDamaged { .. } | Observation::Diverged(_) => {
+                inner.traces.strange = Some(format!("{what:?}"))
+            }
             Observation::Expired => inner.traces.about.expired += 1,
             Observation::AttemptCancelled => inner.traces.about.abandoned += 1,
             Observation::ChangesOutdated(until) => inner.traces.outdated = Some(until),

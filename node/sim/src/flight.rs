@@ -10,8 +10,8 @@ use stator_coordinator::admin::{self, Order};
 use stator_coordinator::items::{self, Sent};
 use stator_coordinator::transactions::{self, Finishing};
 use stator_coordinator::{
-    Environment as _, Rpc, Task as Listed, archive, expiry, held, indexes, loads, regions, serve,
-    tables, tasks, throughput, upkeep,
+    Environment as _, Rpc, Task as Listed, archive, expiry, held, indexes, loads, regions, scrub,
+    serve, tables, tasks, throughput, upkeep,
 };
 use stator_model::{Expiry, NodeId, TableId};
 use stator_operation::feed::Feed;
@@ -140,6 +140,7 @@ async fn serve(here: Arc<Surroundings>, from: NodeId, question: Rpc, bytes: Byte
         Rpc::Regions => regions::answer_node(here, from, bytes).await,
         Rpc::Transactions => transactions::answer(here, &bytes).await,
         Rpc::Tasks => tasks::answer(here),
+        Rpc::Scrub => scrub::answer(here, &bytes).await,
         Rpc::Held => held::answer(here, &bytes),
         Rpc::Loads => loads::answer(here, &bytes),
         Rpc::Feed => serve::feed(here, from, bytes).await.encode(),
@@ -231,6 +232,7 @@ impl Pace {
             | Listed::AbandonedTransactions
             | Listed::TransactionRows
             | Listed::Repair
+            | Listed::Scrub
             | Listed::SidecarWatches => Self::Periodic,
             Listed::Ship(..) | Listed::Members(_) | Listed::Tombstones => Self::Linked,
         }

@@ -17,6 +17,7 @@ pub mod batch;
 pub mod change;
 pub mod collection;
 pub mod cursor;
+mod digest;
 pub mod disk;
 pub mod encrypted;
 pub mod engine;
@@ -36,6 +37,7 @@ pub mod value;
 
 pub use batch::Batch;
 pub use change::ChangeRecord;
+pub use digest::Digester;
 pub use disk::{FjallEngine, Options, Persister, Usage};
 pub use engine::{Engine, Entries, FileSpan, Ingestion, KEYSPACES, Pressure, ReadView, TableFile};
 pub use error::{Error, Result};

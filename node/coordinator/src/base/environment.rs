@@ -159,6 +159,8 @@ pub enum Rpc {
     Regions,
     /// The status of its tasks.
     Tasks,
+    /// To scrub, or for the digest of a replica.
+    Scrub,
 }
 
 /// There is no answer.

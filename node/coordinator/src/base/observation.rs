@@ -155,6 +155,8 @@ pub enum Observation {
     },
     /// A damaged replica here has been replaced.
     ReplicaRebuilt(PartitionId),
+    /// The replicas of a partition that is led here differ, as this says.
+    Diverged(String),
     /// A task has failed, and is retried. The same failure is not reported again.
     TaskFailed {
         /// Its kind and its subject.

@@ -52,6 +52,8 @@ pub enum Task {
     Tombstones,
     /// Marks the replicas in damaged files, and follows their repair.
     Repair,
+    /// Reads the files of this node, and compares the replicas of partitions.
+    Scrub,
 }
 
 /// Where a task runs on a server.
@@ -113,6 +115,7 @@ impl Task {
             | Self::MergePacks
             | Self::ExpireJobs
             | Self::Repair
+            | Self::Scrub
             | Self::Tombstones => String::new(),
         }
     }

@@ -17,6 +17,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stator_admin::api::{Failure, Id, Reason, Refused, Reset};
 use stator_coordinator::admin::{Order, operate};
+use stator_coordinator::scrub;
 use stator_model::PartitionId;
 
 use super::Health;
@@ -55,6 +56,7 @@ pub(super) fn router(
         .route("/v1/status", get(status))
         .route("/v1/nodes", get(nodes))
         .route("/v1/tasks", get(tasks))
+        .route("/v1/scrub", get(scrub_progress).post(begin_scrub))
         .route("/v1/partitions", get(partitions))
         .route("/v1/tables", get(tables))
         .route("/v1/tables/{name}", put(declare))
@@ -79,6 +81,17 @@ async fn nodes(State(link): State<NodeLink>) -> Response {
 
 async fn tasks(State(link): State<NodeLink>) -> Response {
     answer(async { Ok(stator_coordinator::tasks::of_cluster(&*node(&link)?).await) }.await)
+}
+
+async fn scrub_progress(State(link): State<NodeLink>) -> Response {
+    answer(async { scrub::progress(&*node(&link)?).await }.await)
+}
+
+async fn begin_scrub(State(link): State<NodeLink>, request: Request) -> Response {
+    answer(match refuse_pages(&request).and_then(|()| node(&link)) {
+        Ok(node) => scrub::begin(&*node).await,
+        Err(failure) => Err(failure),
+    })
 }
 
 async fn partitions(State(link): State<NodeLink>, RawQuery(query): RawQuery) -> Response {

@@ -51,6 +51,10 @@ pub enum AdminCommand {
     Status,
     /// List the background tasks of all nodes, with their progress and their last error
     Tasks,
+    /// Check all files and compare all replicas now, and wait for the result
+    ///
+    /// What is damaged is rebuilt. The exit code is 1 if something could not be checked or decided. Ctrl-C does not stop the scrub.
+    Scrub,
     /// List the nodes
     Nodes,
     /// List the tables, their owners, and to when they can be restored

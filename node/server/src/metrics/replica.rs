@@ -34,6 +34,7 @@ pub(crate) struct ReplicaMetrics {
     refused: IntCounter,
     damaged: IntCounter,
     rebuilt: IntCounter,
+    diverged: IntCounter,
 }
 
 impl ReplicaMetrics {
@@ -98,6 +99,11 @@ impl ReplicaMetrics {
                 "stator_replica_rebuilt_total",
                 "Damaged replicas on this node that were rebuilt, moved or deleted.",
             )?,
+            diverged: counter(
+                registry,
+                "stator_replica_diverged_total",
+                "Partitions led by this node whose replicas a scrub found to differ.",
+            )?,
         })
     }
 
@@ -139,6 +145,11 @@ impl ReplicaMetrics {
     /// Counts one that has been replaced.
     pub(crate) fn rebuilt(&self) {
         self.rebuilt.inc();
+    }
+
+    /// Counts a partition whose replicas differ.
+    pub(crate) fn diverged(&self) {
+        self.diverged.inc();
     }
 
     /// Counts an invalid message.

@@ -13,7 +13,7 @@ use stator_coordinator::Rpc;
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 10;
 
-const QUESTIONS: [Rpc; 15] = [
+const QUESTIONS: [Rpc; 16] = [
     Rpc::Write,
     Rpc::Read,
     Rpc::Control,
@@ -29,6 +29,7 @@ const QUESTIONS: [Rpc; 15] = [
     Rpc::Transactions,
     Rpc::Regions,
     Rpc::Tasks,
+    Rpc::Scrub,
 ];
 
 const fn code(question: Rpc) -> u8 {
@@ -48,6 +49,7 @@ const fn code(question: Rpc) -> u8 {
         Rpc::Transactions => 13,
         Rpc::Regions => 14,
         Rpc::Tasks => 15,
+        Rpc::Scrub => 16,
     }
 }
 

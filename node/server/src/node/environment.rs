@@ -254,6 +254,10 @@ impl Environment for Node {
                 tracing::info!(%partition, "a damaged replica has been replaced");
                 self.metrics.rebuilt();
             }
+            Observation::Diverged(what) => {
+                tracing::error!("{what}");
+                self.metrics.diverged();
+            }
             Observation::TaskFailed { task, why } => {
                 tracing::info!(task, why, "a task fails, and is retried");
             }

@@ -1,0 +1,133 @@
+//! What nodes ask each other about a scrub, in JSON.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use stator_admin::api::{Failure, Id, NodeScrub, Reason, Scrub, ScrubProgress};
+use stator_catalog::{FeatureLevel, NodeState};
+use stator_model::{NodeId, PartitionId};
+use stator_replica::digest::Progress;
+
+use super::{begin_here, requested};
+use crate::base::damage;
+use crate::{DEADLINE, Environment, Rpc, replica};
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) enum Question {
+    /// To scrub everything now.
+    Begin,
+    /// How far that is.
+    Progress,
+    /// To go on with the digest of a replica.
+    Digest { partition: u64, index: u64 },
+    /// To mark the replica of this partition as damaged.
+    Rebuild(u64),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) enum Answer {
+    Progress(ScrubProgress),
+    /// The replica has not applied the request for the digest yet.
+    Behind,
+    /// It has read so many more bytes, and is to be asked again.
+    Read(u64),
+    Digest([u8; 16]),
+    Marked,
+    /// The node has no such thing.
+    Nothing,
+}
+
+/// Has all nodes begin a scrub.
+///
+/// # Errors
+/// If the feature level is too low.
+pub async fn begin(env: &impl Environment) -> Result<Scrub, Failure> {
+    ask_all(env, Question::Begin).await
+}
+
+/// How far all nodes are with it.
+///
+/// # Errors
+/// If the feature level is too low.
+pub async fn progress(env: &impl Environment) -> Result<Scrub, Failure> {
+    ask_all(env, Question::Progress).await
+}
+
+async fn ask_all(env: &impl Environment, question: Question) -> Result<Scrub, Failure> {
+    let catalog = env.view(|view| Arc::clone(&view.catalog));
+    if !catalog.has_level(FeatureLevel::SCRUB) && !env.is_alone() {
+        let message = "a scrub needs feature level 14: upgrade all nodes, then run `stator-node admin raise-level`";
+        return Err(Failure::new(Reason::Conflict, message));
+    }
+    let of = |(node, name): (NodeId, String)| async move {
+        let answer = ask(env, node, question).await;
+        let progress = if let Some(Answer::Progress(it)) = answer { Some(it) } else { None };
+        NodeScrub { node: Id(node), name, progress }
+    };
+    let present = catalog.nodes().filter(|node| node.state != NodeState::Lost);
+    let present: Vec<_> = present.map(|node| (node.id, node.name.clone())).collect();
+    let mut nodes = env.all(present.into_iter().map(of).collect()).await;
+    nodes.sort_by(|one, other| one.name.cmp(&other.name));
+    Ok(Scrub { nodes })
+}
+
+pub(super) async fn ask(
+    env: &impl Environment,
+    node: NodeId,
+    question: Question,
+) -> Option<Answer> {
+    if node == env.id() {
+        return answer_here(env, question).await;
+    }
+    let question = serde_json::to_vec(&question).ok()?.into();
+    serde_json::from_slice(&env.ask(node, Rpc::Scrub, question, DEADLINE / 2).await.ok()?).ok()
+}
+
+/// Answers another node.
+pub async fn answer(env: &impl Environment, question: &[u8]) -> Bytes {
+    let answer = match serde_json::from_slice(question) {
+        Ok(question) => answer_here(env, question).await,
+        Err(_) => None,
+    };
+    serde_json::to_vec(&answer.unwrap_or(Answer::Nothing)).unwrap_or_default().into()
+}
+
+async fn answer_here(env: &impl Environment, question: Question) -> Option<Answer> {
+    match question {
+        Question::Begin => {
+            begin_here(env);
+            requested(env).clone().map(Answer::Progress)
+        }
+        Question::Progress => requested(env).clone().map(Answer::Progress),
+        Question::Digest { partition, index } => {
+            digest(env, PartitionId::new(partition), index).await
+        }
+        Question::Rebuild(partition) => {
+            let handle = replica(env, PartitionId::new(partition))?;
+            damage::found(env, &handle, "its records differ from those of most replicas");
+            Some(Answer::Marked)
+        }
+    }
+}
+
+async fn digest(env: &impl Environment, partition: PartitionId, index: u64) -> Option<Answer> {
+    let handle = replica(env, partition)?;
+    // Before the digest is looked for: the applier sets that first.
+    let is_behind = handle.applied().get() < index;
+    let Some(digest) = handle.digest().filter(|it| it.index().get() == index) else {
+        return is_behind.then_some(Answer::Behind);
+    };
+    let entries = env.settings().looked_at_once;
+    let read = env.read_apart(move |_| digest.step(entries)).await?;
+    if damage::is_met(env, &handle, &read) || handle.has_ended() {
+        return None;
+    }
+    match env.readable(partition, "a replica cannot be read for its digest", read)? {
+        Progress::Read(bytes) => Some(Answer::Read(bytes as u64)),
+        Progress::Done(digest) => Some(Answer::Digest(digest.to_le_bytes())),
+        Progress::GivenUp => None,
+    }
+}
