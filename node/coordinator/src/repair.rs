@@ -20,7 +20,7 @@ const DIGEST_ROUNDS: u32 = 30;
 pub(crate) async fn run(env: &impl Environment) {
     loop {
         env.sleep(env.settings().intervals.short()).await;
-        let files = env.read_apart(|engine| engine.damaged_files()).await.unwrap_or_default();
+        let files = env.engine().damaged_files();
         mark(env, &files);
         env.view(|view| view.replicas.values().for_each(|it| it.expire_digest(DIGEST_ROUNDS)));
         let (rebuilt, waiting) = {
