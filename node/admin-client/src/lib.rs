@@ -87,6 +87,11 @@ impl Client {
         self.get("/v1/tasks").await
     }
 
+    /// How bytes and load are spread, and what is to move.
+    pub async fn balance(&self) -> Result<Balance, Error> {
+        self.get("/v1/balance").await
+    }
+
     /// Has all nodes begin a scrub, unless they are at one.
     pub async fn begin_scrub(&self) -> Result<Scrub, Error> {
         self.send(Method::POST, "/v1/scrub", None::<&()>).await

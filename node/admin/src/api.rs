@@ -16,6 +16,7 @@ use stator_model::{NodeId, PartitionId};
 
 mod access_key;
 mod backup;
+mod balance;
 mod check;
 mod command;
 mod contents;
@@ -41,8 +42,11 @@ pub use backup::{
     ARCHIVE_LEVEL, Backup, BackupObject, BackupStatus, Backups, Behind, NewBackup, Period,
     RELEASE_LEVEL, Recovery, RestoreSource, RestoredState, Restoring,
 };
+pub use balance::{Balance, NodeBurden, PlannedMove};
 pub use check::{CheckArchive, CheckPosition, Checked, Promise};
-pub use command::{Cancel, Command, Lead, Move, Prefer, RaiseLevel, Remove, SetState, Split};
+pub use command::{
+    Cancel, Command, Lead, Move, Prefer, RaiseLevel, Remove, SetState, Split, Unpin,
+};
 pub use contents::{
     ArchivedState, ArchivedTable, Clusters, Contents, Instants, Inventory, InventoryTable,
     RestoreArchived, RestoreStep,
@@ -266,6 +270,9 @@ pub struct Partition {
     /// The size above which it is split.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_bytes: Option<u64>,
+    /// Whether an operator has chosen the first of its replicas to lead.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_pinned: bool,
 }
 
 /// What a partition holds, and what all its replicas served in the last five seconds.

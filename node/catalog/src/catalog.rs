@@ -13,6 +13,7 @@ use stator_model::{
 
 use crate::decide::is_settled;
 use crate::founding::implied_node;
+use crate::holdings::{Holding, Holdings};
 use crate::{
     AccessKey, AccessKeyId, CatalogRole, Change, Contradiction, Error, FeatureLevel, Meta,
     NodeDescription, NodeState, PartitionDescription,
@@ -39,6 +40,7 @@ pub struct Catalog {
     waiting: SharedMap<PartitionId, Arc<PartitionDescription>>,
     /// The same partitions, table by table, ordered by the start of their ranges.
     ranges: SharedMap<TableId, Arc<Vec<Arc<PartitionDescription>>>>,
+    holdings: Holdings,
     /// Never empty once the cluster is formed: the node that formed it is implied while none has a record.
     nodes: BTreeMap<NodeId, Arc<NodeDescription>>,
     access_keys: SharedMap<AccessKeyId, Arc<AccessKey>>,
@@ -235,6 +237,11 @@ impl Catalog {
         self.partitions.values()
     }
 
+    /// How many partitions there are.
+    pub fn partition_count(&self) -> usize {
+        self.partitions.size()
+    }
+
     /// A node.
     pub fn node(&self, id: NodeId) -> Option<&Arc<NodeDescription>> {
         self.nodes.get(&id)
@@ -337,10 +344,16 @@ impl Catalog {
     /// How many partitions name this node: as one that has a replica, is to get one, or is to give one up. A
     /// node is drained once none does.
     pub fn replicas_on(&self, node: NodeId) -> usize {
-        let names = |partition: &&Arc<PartitionDescription>| {
-            partition.members().iter().any(|(on, _)| *on == node)
-        };
-        self.partitions().filter(names).count()
+        usize::try_from(self.holding(node).named).unwrap_or(usize::MAX)
+    }
+
+    pub(crate) fn holding(&self, node: NodeId) -> Holding {
+        self.holdings.of(node)
+    }
+
+    /// Whether an operator has paused balancing.
+    pub fn is_balance_paused(&self) -> bool {
+        self.meta().is_some_and(|meta| meta.is_balance_paused)
     }
 
     /// The voters wanted in the group that replicates the catalog, in order of their nodes. The leader of the
@@ -482,6 +495,7 @@ impl Catalog {
     fn put_partition(&mut self, partition: &Arc<PartitionDescription>) {
         self.remove_partition(partition.id);
         self.partitions.insert_mut(partition.id, Arc::clone(partition));
+        self.holdings.count(partition, 1);
         if let Some(split) = &partition.split {
             self.splitting.insert_mut(split.child, partition.id);
         }
@@ -502,6 +516,7 @@ impl Catalog {
     fn remove_partition(&mut self, id: PartitionId) {
         let Some(partition) = self.partitions.get(&id).cloned() else { return };
         self.partitions.remove_mut(&id);
+        self.holdings.count(&partition, -1);
         self.waiting.remove_mut(&id);
         if let Some(split) = &partition.split {
             self.splitting.remove_mut(&split.child);

@@ -96,6 +96,10 @@ pub enum Command {
     },
     /// Enforce these limits of throughput.
     SetThroughput(ThroughputMode),
+    /// Leave these partitions to the [balancer](crate::balance) from now on. Those that are gone are passed over.
+    Weigh(Vec<PartitionId>),
+    /// Pause balancing, or resume it.
+    PauseBalance(bool),
     /// Something about object stores, backups, or a table that is loaded.
     Archive(ArchiveCommand),
     /// Something about an export or an import.

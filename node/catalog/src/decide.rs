@@ -17,6 +17,7 @@
 mod absence;
 mod access_key;
 mod archive;
+mod balance;
 mod due;
 mod indexes;
 mod job;
@@ -91,6 +92,8 @@ impl Catalog {
             Command::Split(command) => self.decide_split(command),
             Command::AccessKey(command) => self.decide_access_key(command),
             Command::Scaling { table, command } => self.decide_scaling(table, command, now),
+            Command::Weigh(partitions) => self.weigh(partitions),
+            Command::PauseBalance(is_paused) => self.pause_balance(*is_paused),
             Command::SetThroughput(mode) => self.set_throughput(*mode),
             Command::Archive(command) => self.decide_archive(command, now),
             Command::Job(command) => self.decide_job(command, now),
@@ -505,6 +508,8 @@ fn new_partition(
         change: None,
         split: None,
         waits_for_parent: false,
+        is_weighed: false,
+        is_pinned: false,
     }
 }
 

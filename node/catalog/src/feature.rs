@@ -59,6 +59,8 @@ impl FeatureLevel {
     pub const TASKS: Self = Self(14);
     /// Nodes compare their replicas.
     pub const SCRUB: Self = Self(14);
+    /// Partitions are balanced by bytes and load, a leader may be pinned, and balancing may be paused.
+    pub const BALANCE: Self = Self(14);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(15);
 

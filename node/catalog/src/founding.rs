@@ -72,6 +72,7 @@ impl Founding {
             .collect();
         let last = described.last().map_or(first_replica, |node| node.replica);
         let meta = Meta {
+            is_balance_paused: false,
             cluster: self.cluster,
             node: founder,
             replica: first_replica,

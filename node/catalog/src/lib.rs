@@ -33,6 +33,7 @@
 
 mod access_key;
 mod archive;
+pub mod balance;
 mod catalog;
 mod change;
 mod command;
@@ -42,6 +43,7 @@ mod evenness;
 mod feature;
 pub mod forming;
 mod founding;
+mod holdings;
 mod job;
 mod membership;
 mod node;

@@ -38,6 +38,10 @@ pub struct PartitionDescription {
     /// It was split off the partition before it, and must not feed global indexes until they have all that was written before the split.
     /// Otherwise an old entry could replace a newer one. Neither of the two is split meanwhile.
     pub waits_for_parent: bool,
+    /// It has been large or busy, so the [balancer](crate::balance) places it. All others are spread by their number.
+    pub is_weighed: bool,
+    /// An operator has chosen its first replica. Only a repair moves that.
+    pub is_pinned: bool,
     /// The id of the next replica that it gets. All lower ones are spent.
     pub next_replica: ReplicaId,
 }
@@ -116,7 +120,15 @@ impl PartitionDescription {
         let PlannedSplit { border, child } = self.split.as_ref()?;
         let (_, range) = self.range.cut(border)?;
         let (epoch, version) = (self.epoch.next(), DescriptionVersion::FIRST);
-        Some(Self { id: *child, range, epoch, version, split: None, ..self.clone() })
+        Some(Self {
+            id: *child,
+            range,
+            epoch,
+            version,
+            split: None,
+            is_pinned: false,
+            ..self.clone()
+        })
     }
 
     /// Whether its replicas are being changed, or its range is.
@@ -154,6 +166,8 @@ pub struct Meta {
     pub level: FeatureLevel,
     /// Which limits of throughput are enforced.
     pub throughput: ThroughputMode,
+    /// Whether replicas and leaders stay where they are, except for repairs.
+    pub is_balance_paused: bool,
     /// The id of the next replica of the catalog itself. All lower ones are spent.
     pub next_catalog_replica: ReplicaId,
 }

@@ -4,11 +4,10 @@
 //! fewest; among equals the lower id wins. A zone or a node that is needed for every group gets one of each,
 //! however full it is: spreading a group comes before evenness.
 
-use std::collections::BTreeMap;
-
 use stator_model::NodeId;
 
 use crate::Catalog;
+use crate::holdings::Places;
 
 #[cfg(test)]
 mod tests;
@@ -73,17 +72,9 @@ pub(crate) struct Placement<'a> {
 impl<'a> Placement<'a> {
     /// The nodes that get new replicas, and what they hold once all changes that are under way are done.
     pub(crate) fn new(catalog: &'a Catalog) -> Self {
-        let mut held: BTreeMap<NodeId, (u64, u64)> = BTreeMap::new();
-        for partition in catalog.partitions() {
-            for (position, (node, _)) in partition.target().into_iter().enumerate() {
-                let (replicas, first) = held.entry(node).or_default();
-                *replicas += 1;
-                *first += u64::from(position == 0);
-            }
-        }
         let open = catalog.nodes().filter(|node| node.is_open());
         let candidates = open.map(|node| {
-            let (replicas, first) = held.get(&node.id).copied().unwrap_or_default();
+            let Places { replicas, first } = catalog.holding(node.id).all;
             Candidate { node: node.id, zone: &node.zone, replicas, first }
         });
         Self { candidates: candidates.collect() }
@@ -92,6 +83,12 @@ impl<'a> Placement<'a> {
     /// The nodes that get new replicas.
     pub(crate) fn candidates(&self) -> &[Candidate<'a>] {
         &self.candidates
+    }
+
+    /// One of them.
+    pub(crate) fn candidate(&self, node: NodeId) -> Option<Candidate<'a>> {
+        let at = self.candidates.binary_search_by_key(&node, |it| it.node).ok()?;
+        self.candidates.get(at).copied()
     }
 
     /// Counts a replica that moves.

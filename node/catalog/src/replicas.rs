@@ -46,7 +46,7 @@ pub enum ReplicaCommand {
         epoch: Epoch,
     },
     /// Name a replica first: its node is where the leader would best be from now on. The leader goes there by
-    /// itself. The members are the same, and so is the epoch.
+    /// itself. The members are the same, and so is the epoch. A pinned partition stays as it is.
     Prefer {
         /// The partition.
         partition: PartitionId,
@@ -54,6 +54,15 @@ pub enum ReplicaCommand {
         epoch: Epoch,
         /// The node that has the replica.
         node: NodeId,
+    },
+    /// The same for an operator, whose choice stays. Below its [level](crate::FeatureLevel::BALANCE) it is only preferred.
+    Pin {
+        /// The partition.
+        partition: PartitionId,
+        /// Its epoch.
+        epoch: Epoch,
+        /// The node that has the replica; `None` leaves the choice to the cluster again.
+        node: Option<NodeId>,
     },
 }
 
@@ -64,6 +73,7 @@ impl ReplicaCommand {
             Self::Change { partition, epoch, .. }
             | Self::Changed { partition, epoch }
             | Self::Cancel { partition, epoch }
+            | Self::Pin { partition, epoch, .. }
             | Self::Prefer { partition, epoch, .. } => (partition, epoch),
         }
     }

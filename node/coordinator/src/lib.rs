@@ -3,7 +3,7 @@
 //! | layer | modules | may use |
 //! |---|---|---|
 //! | entry points | [`items`], [`tables`], `backups`, [`admin`], [`declared`], [`serve`], [`tasks`] | all below, and each other without a cycle |
-//! | features | [`archive`], [`expiry`], [`indexes`], [`regions`], `repair`, [`scrub`], [`sidecars`], [`splits`], [`transactions`], [`transfer`], [`upkeep`] | the base; `transfer` also the archive |
+//! | features | [`archive`], [`balance`], [`expiry`], [`indexes`], [`regions`], `repair`, [`scrub`], [`sidecars`], [`splits`], [`transactions`], [`transfer`], [`upkeep`] | the base; `transfer` also the archive |
 //! | base | `base` | nothing above |
 //!
 //! A test checks that table (ADR 33).
@@ -16,6 +16,7 @@
 pub mod admin;
 pub mod archive;
 mod backups;
+pub mod balance;
 mod base;
 pub mod declared;
 pub mod expiry;

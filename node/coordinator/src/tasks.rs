@@ -11,10 +11,9 @@ use stator_replica::Published;
 
 pub use self::report::{answer, of_cluster, of_node};
 use crate::base::status::{Running, Status};
-use crate::{Environment, Task, Thread};
 use crate::{
-    archive, expiry, indexes, regions, repair, scrub, sidecars, splits, transactions, transfer,
-    upkeep,
+    Environment, Task, Thread, archive, balance, expiry, indexes, regions, repair, scrub, sidecars,
+    splits, transactions, transfer, upkeep,
 };
 
 /// The tasks that a thread of this node is to run now, in an order that depends on the view alone.
@@ -28,7 +27,14 @@ pub fn wanted(view: &Published, thread: Thread) -> Vec<Task> {
                 Task::Repair,
                 Task::Scrub,
             ];
-            [indexes::tasks(view), splits::tasks(view), regions::tasks(view), always].concat()
+            [
+                indexes::tasks(view),
+                splits::tasks(view),
+                regions::tasks(view),
+                always,
+                Vec::from_iter(balance::task(view)),
+            ]
+            .concat()
         }
         Thread::Upkeep => vec![Task::Upkeep, Task::AbandonedTransactions, Task::TransactionRows],
         Thread::Archive => archive::tasks(view),
@@ -63,6 +69,7 @@ async fn run(env: &impl Environment, task: Task) {
         Task::Members(table) => Box::pin(regions::round::run(env, table)).await,
         Task::Repair => Box::pin(repair::run(env)).await,
         Task::Scrub => Box::pin(scrub::run(env)).await,
+        Task::Balance => Box::pin(balance::run(env)).await,
         Task::Tombstones => Box::pin(regions::sweep::run(env)).await,
     }
 }

@@ -5,6 +5,7 @@
 
 mod access_key;
 mod archive;
+mod balance;
 mod cluster_restore;
 mod contents;
 mod deleted_tables;
@@ -25,7 +26,7 @@ use std::process::ExitCode;
 use serde::Serialize;
 use stator_admin::api::{
     Cancel, Command, Id, Lead, Move, Node, NodeState, Partition, Prefer, RaiseLevel, Remove, Reset,
-    SetState, Split,
+    SetState, Split, Unpin,
 };
 use stator_admin_client::{Client, Error as RequestError};
 use stator_model::PartitionId;
@@ -110,6 +111,14 @@ impl AdminCli {
                 self.show(&all, || tasks::table(&all));
             }
             AdminCommand::Scrub => return self.scrub().await,
+            AdminCommand::Balance { pause: false, resume: false } => {
+                let (plan, nodes) = (self.client.balance().await?, self.client.nodes().await?);
+                self.show(&plan, || balance::plan(&plan, &nodes.nodes));
+            }
+            AdminCommand::Balance { pause, .. } => {
+                self.client.command(Command::PauseBalance(*pause)).await?;
+                self.done(|| format!("balancing {}", if *pause { "is paused" } else { "goes on" }));
+            }
             AdminCommand::Nodes => {
                 let nodes = self.client.nodes().await?;
                 self.show(&nodes, || show::nodes(&nodes.nodes, clock::wall()));
@@ -175,6 +184,11 @@ impl AdminCli {
                 let command = Lead { partition: *partition, to: node.id };
                 self.client.command(Command::Lead(command)).await?;
                 self.done(|| format!("{} leads {partition}", node.name));
+            }
+            AdminCommand::Unpin { partition } => {
+                let Partition { id, epoch, .. } = self.partition(*partition).await?;
+                self.client.command(Command::Unpin(Unpin { partition: id, epoch })).await?;
+                self.done(|| format!("the cluster chooses the leader of {id}"));
             }
             AdminCommand::Reset => {
                 let reset = self.client.reset().await?;

@@ -34,6 +34,7 @@ use std::time::Duration;
 
 use stator_archive::Scratch;
 use stator_catalog::Catalog;
+use stator_catalog::balance::Floors;
 use stator_coordinator::{
     ArchiveSettings, Intervals, PARTITION_BYTES, RegionSettings, Settings, Shared,
     TransactionSettings, TransferSettings, leader_of,
@@ -85,6 +86,7 @@ const SETTINGS: Settings = Settings {
     regions: RegionSettings::SERVER,
     transfer: TransferSettings::SERVER,
     partition_bytes: PARTITION_BYTES,
+    balance_floors: Floors::SERVER,
     shortest_export: SHORTEST_PERIOD,
 };
 /// The shortest period of an incremental export in `dev`: no test waits for 15 minutes.

@@ -14,6 +14,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::select;
 use stator_archive::{Bucket, BucketError, Scratch};
+use stator_catalog::balance::Disk;
 use stator_coordinator::{Calls, Environment, Lost, Observation, Rpc, Settings, Shared, within};
 use stator_model::{
     DEFAULT_STORE, NodeId, ObjectStore, PartitionId, RemoteCluster, StartNumber, TableId,
@@ -386,6 +387,10 @@ impl Environment for Surroundings {
 
     fn has_room(&self) -> Result<(), ApiError> {
         Ok(())
+    }
+
+    fn disk(&self) -> Option<Disk> {
+        None
     }
 
     fn relief(&self) -> Option<u64> {

@@ -10,8 +10,8 @@ use stator_coordinator::admin::{self, Order};
 use stator_coordinator::items::{self, Sent};
 use stator_coordinator::transactions::{self, Finishing};
 use stator_coordinator::{
-    Environment as _, Rpc, Task as Listed, archive, expiry, held, indexes, loads, regions, scrub,
-    serve, tables, tasks, throughput, upkeep,
+    Environment as _, Rpc, Task as Listed, archive, balance, expiry, held, indexes, loads, regions,
+    scrub, serve, tables, tasks, throughput, upkeep,
 };
 use stator_model::{Expiry, NodeId, TableId};
 use stator_operation::feed::Feed;
@@ -141,6 +141,7 @@ async fn serve(here: Arc<Surroundings>, from: NodeId, question: Rpc, bytes: Byte
         Rpc::Transactions => transactions::answer(here, &bytes).await,
         Rpc::Tasks => tasks::answer(here),
         Rpc::Scrub => scrub::answer(here, &bytes).await,
+        Rpc::Balance => balance::answer(here, &bytes),
         Rpc::Held => held::answer(here, &bytes),
         Rpc::Loads => loads::answer(here, &bytes),
         Rpc::Feed => serve::feed(here, from, bytes).await.encode(),
@@ -231,6 +232,7 @@ impl Pace {
             | Listed::Upkeep
             | Listed::AbandonedTransactions
             | Listed::TransactionRows
+            | Listed::Balance
             | Listed::Repair
             | Listed::Scrub
             | Listed::SidecarWatches => Self::Periodic,

@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use stator_catalog::balance::Floors;
 use stator_coordinator::{
     ArchiveSettings, Intervals, PARTITION_BYTES, RegionSettings, Settings, TransactionSettings,
     TransferSettings,
@@ -32,6 +33,7 @@ const SETTINGS: Settings = Settings {
     regions: RegionSettings::SERVER,
     transfer: TransferSettings::SERVER,
     partition_bytes: PARTITION_BYTES,
+    balance_floors: Floors::SERVER,
 };
 
 /// See the module. All nodes share it with the world.

@@ -158,6 +158,8 @@ pub(super) const fn describe(command: Command) -> &'static str {
         | Command::Cancel(_)
         | Command::Lead(_)
         | Command::Prefer(_)
+        | Command::Unpin(_)
+        | Command::PauseBalance(_)
         | Command::Split(_) => "changes",
         Command::SetThroughput(_) => "enforces throughput as spec.throughput says",
         Command::RaiseLevel(_) => "writes from now on what nodes of an older version cannot read",

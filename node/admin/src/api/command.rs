@@ -20,8 +20,13 @@ pub enum Command {
     Cancel(Cancel),
     /// Have another replica lead a partition, now. After a while the one leads that is preferred.
     Lead(Lead),
-    /// Prefer another replica of a partition as its leader. It will lead before long, whenever it can.
+    /// Prefer another replica of a partition as its leader. It will lead before long, whenever it can. From feature level 14 on this pins it:
+    /// balancing moves neither that replica nor the leadership.
     Prefer(Prefer),
+    /// Leave the leader of a partition to balancing again.
+    Unpin(Unpin),
+    /// Pause balancing (`true`), or resume it. Repairs go on, and so do moves that have begun.
+    PauseBalance(bool),
     /// Split a partition in two, each with half of its bytes. They share its nodes at first, and are moved like any others.
     Split(Split),
     /// Let nodes write what is newer. There is no way back.
@@ -102,6 +107,17 @@ pub struct Prefer {
     pub epoch: u64,
     /// The node whose replica is to lead.
     pub node: Id<NodeId>,
+}
+
+/// See [`Command::Unpin`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Unpin {
+    /// The partition.
+    pub partition: Id<PartitionId>,
+    /// Its epoch.
+    pub epoch: u64,
 }
 
 /// See [`Command::Split`].

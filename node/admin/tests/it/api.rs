@@ -69,6 +69,7 @@ fn answers_are_this_json() {
         usage: Some(Usage { bytes: 4, read_units: 5, write_units: 6 }),
         leader: Some(node(2)),
         max_bytes: Some(7),
+        is_pinned: false,
     };
     is(
         &Partitions { partitions: vec![described], more: false },

@@ -473,6 +473,8 @@ fn partition(id: u64, table: u8, start: &'static [u8], end: Option<&'static [u8]
         change: None,
         split: None,
         waits_for_parent: false,
+        is_weighed: false,
+        is_pinned: false,
         next_replica: ReplicaId::new(2),
     }))
 }
@@ -528,6 +530,7 @@ fn nothing_is_in_a_catalog_that_was_never_formed() {
 fn keys_of_records_are_golden() {
     let key = |change: &Change| change.encode(FeatureLevel::NODES).0;
     let meta = Meta {
+        is_balance_paused: false,
         throughput: stator_model::ThroughputMode::Ignore,
         cluster: [0; 16],
         node: NodeId::new(1),

@@ -25,10 +25,17 @@ mod tests;
 
 /// How much is changed at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ChangeLimits {
+pub struct ChangeLimits<'a> {
+    /// The nodes whose disks are nearly full. They get no replica.
+    pub full: &'a [NodeId],
     /// For how many partitions a node may send or receive a replica at once. The sender is taken to be the
     /// first replica that is neither lost nor away: where the leader would best be.
     pub per_node: NonZeroUsize,
+}
+
+impl ChangeLimits<'_> {
+    /// One partition after the other: moves must not take the disks and the network from clients.
+    pub const ONE_AT_A_TIME: Self = Self { full: &[], per_node: NonZeroUsize::MIN };
 }
 
 /// What is wrong with where the replicas of a partition are; the worst first.
@@ -51,11 +58,26 @@ impl Catalog {
     /// DRAINING, as many as there are to be, in different zones, and equally many on each node. Decide and apply
     /// all of it in this order, and ask again when the catalog has changed. Nothing is due once all is as well as
     /// these nodes allow.
-    pub fn due(&self, limits: ChangeLimits) -> Vec<Command> {
+    pub fn due(&self, limits: ChangeLimits<'_>) -> Vec<Command> {
         if !self.has_level(FeatureLevel::NODES) {
             return Vec::new();
         }
         let mut planner = Planner::new(self, limits);
+        let (mut due, at_rest) = self.repairs(&mut planner);
+        if let Some((still, is_calm)) = at_rest.filter(|_| !self.is_balance_paused()) {
+            due.extend(planner.even_out(&still, is_calm));
+        }
+        due
+    }
+
+    /// Whether repairs are due or under way, which come before all balancing.
+    pub(crate) fn is_repairing(&self, full: &[NodeId]) -> bool {
+        let limits = ChangeLimits { full, ..ChangeLimits::ONE_AT_A_TIME };
+        self.repairs(&mut Planner::new(self, limits)).1.is_none()
+    }
+
+    /// The commands that mend what is wrong. If there is time for more: the partitions that are at rest, and whether all are.
+    fn repairs(&self, planner: &mut Planner<'_>) -> (Vec<Command>, Option<(Partitions<'_>, bool)>) {
         let mut due: Vec<_> = self.vote_due().into_iter().collect();
         let serving = self.partitions().filter(|partition| {
             let table = self.table(&partition.table);
@@ -75,10 +97,8 @@ impl Catalog {
         due.extend(
             flawed.into_iter().filter_map(|(flaw, _, partition)| planner.mend(partition, flaw)),
         );
-        if due.is_empty() && has_time {
-            due.extend(planner.even_out(&still, is_calm));
-        }
-        due
+        let at_rest = (due.is_empty() && has_time).then_some((still, is_calm));
+        (due, at_rest)
     }
 
     /// The first node whose state would move a vote if it were declared again: when it was, no other node could
@@ -93,19 +113,23 @@ impl Catalog {
     }
 }
 
+type Partitions<'a> = Vec<&'a Arc<PartitionDescription>>;
+
 struct Planner<'a> {
     catalog: &'a Catalog,
     placement: Placement<'a>,
     /// For how many partitions a node sends or receives.
     busy: BTreeMap<NodeId, usize>,
     per_node: usize,
+    full: &'a [NodeId],
 }
 
 impl<'a> Planner<'a> {
-    fn new(catalog: &'a Catalog, limits: ChangeLimits) -> Self {
+    fn new(catalog: &'a Catalog, limits: ChangeLimits<'a>) -> Self {
         let placement = Placement::new(catalog);
         let per_node = limits.per_node.get();
-        let mut planner = Self { catalog, placement, busy: BTreeMap::new(), per_node };
+        let mut planner =
+            Self { catalog, placement, busy: BTreeMap::new(), per_node, full: limits.full };
         for partition in catalog.partitions() {
             // One that waits for a node that is gone moves nothing, and must not keep others from its rescue.
             let add = partition.change.and_then(|change| change.add).map(|(node, _)| node);
@@ -139,6 +163,9 @@ impl<'a> Planner<'a> {
     }
 
     fn flaw(&self, partition: &PartitionDescription) -> Option<Flaw> {
+        if self.is_spread(partition) {
+            return None;
+        }
         let on = |is: fn(&NodeDescription) -> bool| {
             let mut nodes = partition.replicas.iter().map(|(node, _)| *node);
             nodes.find(|node| self.catalog.node(*node).is_some_and(|it| is(it)))
@@ -156,11 +183,20 @@ impl<'a> Planner<'a> {
         draining.map(Flaw::Draining).or_else(|| self.crowded(partition))
     }
 
+    /// Whether a partition has three replicas on open nodes in three zones, as nearly all have.
+    fn is_spread(&self, partition: &PartitionDescription) -> bool {
+        let [one, two, three] = partition.replicas.as_slice() else { return false };
+        let zones =
+            [one, two, three].map(|(node, _)| self.placement.candidate(*node).map(|it| it.zone));
+        matches!(zones, [Some(one), Some(two), Some(three)] if one != two && two != three && one != three)
+    }
+
     /// The replica that is to move to a zone that has none: of those that share a zone, the one on the fullest
     /// node.
     fn crowded(&self, partition: &PartitionDescription) -> Option<Flaw> {
         let taken = self.taken(partition, None);
-        let mut free = self.placement.candidates().iter();
+        let mut free =
+            self.placement.candidates().iter().filter(|it| !self.full.contains(&it.node));
         if !free.any(|candidate| crowd(candidate.zone, &taken) == 0) {
             return None;
         }
@@ -205,6 +241,7 @@ impl<'a> Planner<'a> {
     fn free(&self, partition: &PartitionDescription) -> impl Iterator<Item = Candidate<'a>> {
         let members = partition.members();
         let candidates = self.placement.candidates().iter().copied();
+        let candidates = candidates.filter(|it| !self.full.contains(&it.node));
         candidates.filter(move |it| members.iter().all(|(node, _)| *node != it.node))
     }
 
@@ -217,9 +254,8 @@ impl<'a> Planner<'a> {
         let kept = partition.replicas.iter().filter(|(node, _)| Some(*node) != remove);
         let nodes = kept.filter_map(|(node, _)| self.catalog.node(*node));
         let candidate = |node: &'a Arc<NodeDescription>| {
-            let mut known = self.placement.candidates().iter().copied();
             let other = Candidate { node: node.id, zone: &node.zone, replicas: 0, first: 0 };
-            known.find(|it| it.node == node.id).unwrap_or(other)
+            self.placement.candidate(node.id).unwrap_or(other)
         };
         nodes.map(candidate).collect()
     }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use stator_model::{NodeId, ReplicaId, planted};
 
 use crate::{
-    Catalog, Change, Decision, NodeState, Outcome, PartitionDescription, REPLICAS, Refusal,
-    ReplicaChange, ReplicaCommand, ReplicaRefusal,
+    Catalog, Change, Decision, FeatureLevel, NodeState, Outcome, PartitionDescription, REPLICAS,
+    Refusal, ReplicaChange, ReplicaCommand, ReplicaRefusal,
 };
 
 #[cfg(test)]
@@ -30,7 +30,18 @@ impl Catalog {
             }
             ReplicaCommand::Changed { .. } => changed(partition),
             ReplicaCommand::Cancel { .. } => self.cancel(partition),
+            ReplicaCommand::Prefer { .. } if partition.is_pinned => {
+                Ok(PartitionDescription::clone(partition))
+            }
             ReplicaCommand::Prefer { node, .. } => prefer(partition, node),
+            ReplicaCommand::Pin { node: Some(node), .. } => {
+                let is_pinned = self.has_level(FeatureLevel::BALANCE);
+                prefer(partition, node).map(|it| PartitionDescription { is_pinned, ..it })
+            }
+            ReplicaCommand::Pin { node: None, .. } => Ok(PartitionDescription {
+                is_pinned: false,
+                ..PartitionDescription::clone(partition)
+            }),
         };
         let decided = Arc::new(decided.map_err(Refusal::Replicas)?);
         let changes = if decided == *partition {
@@ -150,8 +161,10 @@ fn changed(partition: &PartitionDescription) -> Result<PartitionDescription, Rep
     if partition.change.is_none() {
         return Err(ReplicaRefusal::NoneUnderWay { partition: partition.id });
     }
+    let replicas = partition.target();
     Ok(PartitionDescription {
-        replicas: partition.target(),
+        is_pinned: partition.is_pinned && replicas.first() == partition.replicas.first(),
+        replicas,
         change: None,
         epoch: partition.epoch.next(),
         ..partition.clone()

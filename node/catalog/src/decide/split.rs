@@ -78,11 +78,7 @@ impl Catalog {
         // Leaders move before data does: the member that leads least, of this table above all, is to lead the child.
         child.replicas.sort_by_cached_key(|(node, _)| {
             let is_closed = self.node(*node).is_none_or(|node| !node.is_open());
-            (
-                is_closed,
-                led_by(*node, self.partitions_of(table.id)),
-                led_by(*node, self.partitions()),
-            )
+            (is_closed, led_by(*node, self.partitions_of(table.id)), self.holding(*node).preferred)
         });
         let range = KeyRange { end: Some(child.range.start.clone()), ..partition.range.clone() };
         let parent = PartitionDescription::clone(partition);

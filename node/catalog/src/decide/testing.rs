@@ -199,7 +199,7 @@ impl Cluster {
     }
 }
 
-fn new_node(id: u64, zone: &str) -> NewNode {
+pub(super) fn new_node(id: u64, zone: &str) -> NewNode {
     NewNode {
         id: NodeId::new(id),
         name: format!("node {id}"),

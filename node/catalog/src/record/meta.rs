@@ -57,6 +57,9 @@ mod v2 {
         /// 0 ignore, 1 enforce, 2 strict. Only at a level that programs without it refuse.
         #[prost(uint32, tag = "8")]
         pub(super) throughput: u32,
+        /// Likewise.
+        #[prost(bool, tag = "9")]
+        pub(super) is_balance_paused: bool,
     }
 }
 
@@ -75,6 +78,7 @@ impl From<v1::Meta> for v2::Meta {
             level: FeatureLevel::ONE_NODE.get(),
             next_catalog_replica: meta.replica.saturating_add(1),
             throughput: 0,
+            is_balance_paused: false,
         }
     }
 }
@@ -107,6 +111,7 @@ pub(crate) fn encode(meta: &Meta) -> Bytes {
         level,
         next_catalog_replica,
         throughput,
+        is_balance_paused: meta.is_balance_paused,
     };
     let is_next = cfg!(next_format) && meta.level >= FeatureLevel::NEXT;
     seal(if is_next { NEXT_VERSION } else { v2::VERSION }, &message)
@@ -152,6 +157,7 @@ impl TryFrom<v2::Meta> for Meta {
             next_partition: PartitionId::new(message.next_partition),
             level,
             next_catalog_replica: ReplicaId::new(message.next_catalog_replica),
+            is_balance_paused: message.is_balance_paused,
             throughput: match message.throughput {
                 0 => ThroughputMode::Ignore,
                 1 => ThroughputMode::Enforce,
@@ -179,6 +185,7 @@ mod tests {
             level: FeatureLevel::ONE_NODE,
             next_catalog_replica: ReplicaId::new(2),
             throughput: ThroughputMode::Ignore,
+            is_balance_paused: false,
         };
         let strict = Meta {
             level: FeatureLevel::THROUGHPUT,
@@ -187,6 +194,9 @@ mod tests {
         };
         assert!(encode(&strict).ends_with(b"\x30\x07\x38\x02\x40\x02"));
         assert_eq!(decode(&encode(&strict)), Ok(strict));
+        let paused = Meta { level: FeatureLevel::BALANCE, is_balance_paused: true, ..meta.clone() };
+        assert!(encode(&paused).ends_with(b"\x30\x0e\x38\x02\x48\x01"));
+        assert_eq!(decode(&encode(&paused)), Ok(paused));
         let golden = b"\x01\x08\x01\x12\x100123456789abcdef\x18\x07\x20\x01\x28\xac\x02";
         assert_eq!(encode(&meta), golden.as_slice());
         assert_eq!(decode(golden), Ok(meta.clone()));

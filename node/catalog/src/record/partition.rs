@@ -110,7 +110,34 @@ mod v4 {
     }
 }
 
+/// A partition that is weighed or pinned.
+mod v5 {
+    use bytes::Bytes;
+
+    pub(super) const VERSION: u8 = 5;
+
+    #[derive(Clone, PartialEq, prost::Message)]
+    pub(super) struct Partition {
+        /// The record of the partition that is neither, of an earlier version.
+        #[prost(bytes = "bytes", tag = "1")]
+        pub(super) partition: Bytes,
+        #[prost(bool, tag = "2")]
+        pub(super) is_weighed: bool,
+        #[prost(bool, tag = "3")]
+        pub(super) is_pinned: bool,
+    }
+}
+
 pub(crate) fn encode(partition: &PartitionDescription) -> Bytes {
+    let PartitionDescription { is_weighed, is_pinned, .. } = *partition;
+    let partition = encode_unmarked(partition);
+    match is_weighed || is_pinned {
+        true => seal(v5::VERSION, &v5::Partition { partition, is_weighed, is_pinned }),
+        false => partition,
+    }
+}
+
+fn encode_unmarked(partition: &PartitionDescription) -> Bytes {
     let whole = encode_whole(partition);
     let waits_for_parent = partition.waits_for_parent;
     let (border, child) = match &partition.split {
@@ -163,6 +190,12 @@ const fn replica(message: v1::Replica) -> (NodeId, ReplicaId) {
 }
 
 pub(crate) fn decode(id: PartitionId, value: &[u8]) -> Result<PartitionDescription, Error> {
+    let (v5::VERSION, message) = open(KIND, value)? else { return decode_unmarked(id, value) };
+    let v5::Partition { partition, is_weighed, is_pinned } = parse(KIND, message)?;
+    Ok(PartitionDescription { is_weighed, is_pinned, ..decode_unmarked(id, &partition)? })
+}
+
+fn decode_unmarked(id: PartitionId, value: &[u8]) -> Result<PartitionDescription, Error> {
     let (v4::VERSION, message) = open(KIND, value)? else { return decode_whole(id, value) };
     let v4::Partition { partition, border, child, waits_for_parent } = parse(KIND, message)?;
     let whole = PartitionDescription { waits_for_parent, ..decode_whole(id, &partition)? };
@@ -220,6 +253,8 @@ fn from_v1(id: PartitionId, message: v1::Partition) -> Result<PartitionDescripti
         change: None,
         split: None,
         waits_for_parent: false,
+        is_weighed: false,
+        is_pinned: false,
     })
 }
 
@@ -284,6 +319,8 @@ mod tests {
             change: None,
             split: None,
             waits_for_parent: false,
+            is_weighed: false,
+            is_pinned: false,
             next_replica: ReplicaId::new(3),
         }
     }
@@ -418,5 +455,15 @@ mod tests {
             decode(ID, b"\x01\x0a\xff\xff\xff\xff\x0f"),
             Err(Error::Malformed { .. })
         ));
+    }
+
+    #[test]
+    fn marks_of_the_balancer_wrap_the_record() {
+        let marked = PartitionDescription { is_weighed: true, is_pinned: true, ..partition() };
+        let plain = encode(&partition());
+        let golden =
+            [&[5, 0x0a, u8::try_from(plain.len()).unwrap()], &*plain, b"\x10\x01\x18\x01"].concat();
+        assert_eq!(encode(&marked), golden);
+        assert_eq!(decode(marked.id, &golden), Ok(marked));
     }
 }

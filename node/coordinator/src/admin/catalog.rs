@@ -43,11 +43,17 @@ pub(super) fn to_catalog(command: Command) -> Result<CatalogCommand, PartitionCo
             partition: it.partition.0,
             epoch: Epoch::new(it.epoch),
         }),
-        Command::Prefer(it) => CatalogCommand::Replicas(ReplicaCommand::Prefer {
+        Command::Prefer(it) => CatalogCommand::Replicas(ReplicaCommand::Pin {
             partition: it.partition.0,
             epoch: Epoch::new(it.epoch),
-            node: it.node.0,
+            node: Some(it.node.0),
         }),
+        Command::Unpin(it) => CatalogCommand::Replicas(ReplicaCommand::Pin {
+            partition: it.partition.0,
+            epoch: Epoch::new(it.epoch),
+            node: None,
+        }),
+        Command::PauseBalance(is_paused) => CatalogCommand::PauseBalance(is_paused),
         Command::RaiseLevel(it) => CatalogCommand::Node(NodeCommand::RaiseLevel {
             from: FeatureLevel::new(it.from),
             to: FeatureLevel::new(it.to),
@@ -84,7 +90,10 @@ pub(super) fn is_so(catalog: &Catalog, command: Command) -> bool {
         }
         Command::Prefer(it) => catalog.partition(it.partition.0).is_some_and(|partition| {
             partition.replicas.first().is_some_and(|(node, _)| *node == it.node.0)
+                && partition.is_pinned == catalog.has_level(FeatureLevel::BALANCE)
         }),
+        Command::Unpin(it) => catalog.partition(it.partition.0).is_some_and(|it| !it.is_pinned),
+        Command::PauseBalance(is_paused) => catalog.is_balance_paused() == is_paused,
         Command::RaiseLevel(it) => catalog.meta().is_some_and(|meta| meta.level.get() == it.to),
         // The epoch says which of several: it is higher once the split is done.
         Command::Split(split) => is_planned(catalog, split),

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::{Either, select};
 use stator_archive::{Bucket, BucketError, Scratch};
+use stator_catalog::balance::Disk;
 use stator_model::{NodeId, ObjectStore, PartitionId, RemoteCluster, StartNumber, UnixMillis};
 use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
@@ -115,6 +116,8 @@ pub trait Environment: Send + Sync + 'static {
     /// # Errors
     /// ServiceUnavailable, which says why.
     fn has_room(&self) -> Result<(), ApiError>;
+    /// The disk of the store, if it has one.
+    fn disk(&self) -> Option<Disk>;
     /// Where the disk is nearly full: one of how many records of streams should go before its time.
     fn relief(&self) -> Option<u64>;
     /// Whether a table may be changed through the API: not if it belongs to a manifest.
@@ -161,6 +164,8 @@ pub enum Rpc {
     Tasks,
     /// To scrub, or for the digest of a replica.
     Scrub,
+    /// For its disk and its replicas, or for the plan of the balancer.
+    Balance,
 }
 
 /// There is no answer.

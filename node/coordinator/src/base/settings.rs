@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use stator_archive::Sizes;
+use stator_catalog::balance::Floors;
 
 /// How a node is set.
 #[derive(Clone, Copy, Debug)]
@@ -35,6 +36,8 @@ pub struct Settings {
     pub transfer: TransferSettings,
     /// The size above which a partition is split, unless its table names another.
     pub partition_bytes: u64,
+    /// Which differences between nodes are worth a move.
+    pub balance_floors: Floors,
     /// The shortest period of an incremental export.
     pub shortest_export: Duration,
 }

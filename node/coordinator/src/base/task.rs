@@ -54,6 +54,8 @@ pub enum Task {
     Repair,
     /// Reads the files of this node, and compares the replicas of partitions.
     Scrub,
+    /// Moves leaders and replicas by bytes and load.
+    Balance,
 }
 
 /// Where a task runs on a server.
@@ -114,6 +116,7 @@ impl Task {
             | Self::Inventory
             | Self::MergePacks
             | Self::ExpireJobs
+            | Self::Balance
             | Self::Repair
             | Self::Scrub
             | Self::Tombstones => String::new(),

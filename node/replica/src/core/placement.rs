@@ -1,10 +1,9 @@
 //! Where replicas are, and which of them lead. The leader of the catalog decides where; each node hands over by itself what others
 //! would better lead. All nodes look at this once a second.
 
-use std::num::NonZeroUsize;
 use std::time::Duration;
 
-use stator_catalog::{ChangeLimits, Command};
+use stator_catalog::Command;
 use stator_model::{NodeId, PartitionId, ReplicaId};
 
 use super::neighbours::Neighbours;
@@ -21,8 +20,6 @@ const TENURE: Duration = Duration::from_secs(30);
 const FIRST_TENURE: Duration = Duration::from_secs(2);
 /// How long it leads on a disk that is full before it looks for another. A transfer that came to nothing counts.
 const TENURE_ON_FULL_DISK: Duration = Duration::from_secs(2);
-/// One partition after the other: repair must not take the disks and the network from clients.
-const LIMITS: ChangeLimits = ChangeLimits { per_node: NonZeroUsize::MIN };
 
 /// See the module.
 pub(super) struct Placement {
@@ -97,7 +94,8 @@ impl Placement {
         let Some(machine) = replicas.catalog_mut() else { return Vec::new() };
         let Some(catalog) = machine.deciding() else { return Vec::new() };
         let absence = catalog.absence_due(&neighbours.silence(now), self.repair_after);
-        absence.into_iter().chain(machine.due(LIMITS)).collect()
+        let full = neighbours.full().chain(self.is_low().then_some(self.node));
+        absence.into_iter().chain(machine.due(full.collect())).collect()
     }
 }
 

@@ -25,8 +25,8 @@ pub(crate) struct CatalogMachine {
     proposed: Option<Catalog>,
     /// Partitions that applied changes were about.
     changed: ToCompare,
-    /// Nothing was due when it was looked at last, and nothing was decided since.
-    in_place: bool,
+    /// Nothing was due when it was looked at last, while these nodes were full, and nothing was decided since.
+    in_place: Option<Vec<NodeId>>,
     queue: VecDeque<CatalogRequest>,
     /// What a blank catalog is formed with.
     founding: Vec<Change>,
@@ -37,7 +37,7 @@ impl CatalogMachine {
     pub(crate) fn new(applied: Catalog, founding: Vec<Change>) -> Self {
         let (committed, queue) = (VecDeque::new(), VecDeque::new());
         let changed = ToCompare::default();
-        Self { applied, committed, proposed: None, changed, in_place: false, queue, founding }
+        Self { applied, committed, proposed: None, changed, in_place: None, queue, founding }
     }
 
     /// The catalog as applied.
@@ -61,10 +61,11 @@ impl CatalogMachine {
     }
 
     /// What is [due](Catalog::due) by itself; nothing unless this replica leads.
-    pub(crate) fn due(&mut self, limits: ChangeLimits) -> Vec<Command> {
-        let Some(catalog) = self.deciding().filter(|_| !self.in_place) else { return Vec::new() };
-        let due = catalog.due(limits);
-        self.in_place = due.is_empty();
+    pub(crate) fn due(&mut self, full: Vec<NodeId>) -> Vec<Command> {
+        let is_known = self.in_place.as_ref() == Some(&full);
+        let Some(catalog) = self.deciding().filter(|_| !is_known) else { return Vec::new() };
+        let due = catalog.due(ChangeLimits { full: &full, ..ChangeLimits::ONE_AT_A_TIME });
+        self.in_place = due.is_empty().then_some(full);
         due
     }
 
@@ -103,7 +104,7 @@ impl CatalogMachine {
     pub(super) fn lead(&mut self) {
         // The term's first entry is applied, and with it everything before it.
         self.proposed = Some(self.applied.clone());
-        self.in_place = false;
+        self.in_place = None;
     }
 
     pub(super) fn retire(&mut self, leader: Option<NodeId>) {
@@ -139,7 +140,7 @@ impl CatalogMachine {
     pub(super) fn proposed(&mut self, changes: &[Change]) {
         if let Some(catalog) = &mut self.proposed {
             changes.iter().for_each(|change| catalog.apply(change));
-            self.in_place = false;
+            self.in_place = None;
         }
     }
 

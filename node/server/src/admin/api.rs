@@ -17,7 +17,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stator_admin::api::{Failure, Id, Reason, Refused, Reset};
 use stator_coordinator::admin::{Order, operate};
-use stator_coordinator::scrub;
+use stator_coordinator::{balance, scrub};
 use stator_model::PartitionId;
 
 use super::Health;
@@ -56,6 +56,7 @@ pub(super) fn router(
         .route("/v1/status", get(status))
         .route("/v1/nodes", get(nodes))
         .route("/v1/tasks", get(tasks))
+        .route("/v1/balance", get(balance_plan))
         .route("/v1/scrub", get(scrub_progress).post(begin_scrub))
         .route("/v1/partitions", get(partitions))
         .route("/v1/tables", get(tables))
@@ -81,6 +82,10 @@ async fn nodes(State(link): State<NodeLink>) -> Response {
 
 async fn tasks(State(link): State<NodeLink>) -> Response {
     answer(async { Ok(stator_coordinator::tasks::of_cluster(&*node(&link)?).await) }.await)
+}
+
+async fn balance_plan(State(link): State<NodeLink>) -> Response {
+    answer(async { balance::plan(&*node(&link)?).await }.await)
 }
 
 async fn scrub_progress(State(link): State<NodeLink>) -> Response {

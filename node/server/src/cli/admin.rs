@@ -55,6 +55,15 @@ pub enum AdminCommand {
     ///
     /// What is damaged is rebuilt. The exit code is 1 if something could not be checked or decided. Ctrl-C does not stop the scrub.
     Scrub,
+    /// Show how bytes and load are spread, and what is to move and why
+    Balance {
+        /// Move nothing for evenness until --resume. Repairs go on
+        #[arg(long, conflicts_with = "resume")]
+        pause: bool,
+        /// Balance again
+        #[arg(long)]
+        resume: bool,
+    },
     /// List the nodes
     Nodes,
     /// List the tables, their owners, and to when they can be restored
@@ -119,12 +128,17 @@ pub enum AdminCommand {
         /// The partition, such as p17
         partition: Id<PartitionId>,
     },
-    /// Move the leadership of a partition to another node
+    /// Move the leadership of a partition to another node, and keep it there until `unpin`
     Lead {
         /// The partition, such as p17; p0 is the catalog
         partition: Id<PartitionId>,
         /// The node
         node: String,
+    },
+    /// Leave the leadership of a partition to balancing again
+    Unpin {
+        /// The partition, such as p17
+        partition: Id<PartitionId>,
     },
     /// Let nodes write the newest format, once all of them are upgraded. There is no way back
     RaiseLevel {

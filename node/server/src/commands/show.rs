@@ -87,7 +87,10 @@ pub(super) fn partitions(partitions: &[Partition], nodes: &[Node]) -> String {
     ];
     let mut rows = vec![head.map(str::to_owned).to_vec()];
     rows.extend(partitions.iter().map(|it| {
-        let replicas: Vec<_> = it.replicas.iter().map(|node| name(nodes, *node)).collect();
+        let mut replicas: Vec<_> = it.replicas.iter().map(|node| name(nodes, *node)).collect();
+        if let Some(first) = replicas.first_mut().filter(|_| it.is_pinned) {
+            first.push_str("(pinned)");
+        }
         let usage =
             |of: fn(Usage) -> u64| it.usage.map_or_else(|| "-".to_owned(), |it| of(it).to_string());
         vec![
@@ -182,7 +185,7 @@ fn change(ReplicaChange { add, remove }: ReplicaChange, nodes: &[Node]) -> Strin
 }
 
 /// The name of a node; its id if it has no name, or is not in the list.
-fn name(nodes: &[Node], id: Id<NodeId>) -> String {
+pub(super) fn name(nodes: &[Node], id: Id<NodeId>) -> String {
     match nodes.iter().find(|node| node.id == id && !node.name.is_empty()) {
         // Another node may have the same name.
         Some(node) if node.state == NodeState::Lost => format!("{}(LOST)", node.name),

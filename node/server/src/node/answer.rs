@@ -15,7 +15,7 @@ use stator_catalog::forming::Report;
 use stator_catalog::{Command, NodeCommand, NodeOutcome, Outcome, Refusal};
 use stator_coordinator::tables::propose;
 use stator_coordinator::{
-    DEADLINE, Rpc, admin, archive, held, loads, regions, scrub, serve, tasks, throughput,
+    DEADLINE, Rpc, admin, archive, balance, held, loads, regions, scrub, serve, tasks, throughput,
     transactions,
 };
 use stator_model::NodeId;
@@ -144,6 +144,7 @@ impl Answering {
             Rpc::Regions => regions::answer_node(&*self.node, from, bytes).await,
             Rpc::Tasks => tasks::answer(&*self.node),
             Rpc::Scrub => scrub::answer(&*self.node, &bytes).await,
+            Rpc::Balance => balance::answer(&*self.node, &bytes),
             Rpc::Held => held::answer(&*self.node, &bytes),
             Rpc::Loads => loads::answer(&*self.node, &bytes),
             Rpc::Feed => serve::feed(&*self.node, from, bytes).await.encode(),

@@ -13,7 +13,7 @@ use stator_coordinator::Rpc;
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 10;
 
-const QUESTIONS: [Rpc; 16] = [
+const QUESTIONS: [Rpc; 17] = [
     Rpc::Write,
     Rpc::Read,
     Rpc::Control,
@@ -30,6 +30,7 @@ const QUESTIONS: [Rpc; 16] = [
     Rpc::Regions,
     Rpc::Tasks,
     Rpc::Scrub,
+    Rpc::Balance,
 ];
 
 const fn code(question: Rpc) -> u8 {
@@ -50,6 +51,7 @@ const fn code(question: Rpc) -> u8 {
         Rpc::Regions => 14,
         Rpc::Tasks => 15,
         Rpc::Scrub => 16,
+        Rpc::Balance => 17,
     }
 }
 

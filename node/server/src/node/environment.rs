@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use stator_archive::{Bucket, BucketError, Scratch};
+use stator_catalog::balance::Disk;
 use stator_coordinator::{Environment, Lost, Observation, Rpc, Settings, Shared};
 use stator_model::{NodeId, ObjectStore, PartitionId, RemoteCluster, StartNumber, UnixMillis};
 use stator_operation::{Operation, ServiceInfo};
@@ -152,6 +153,10 @@ impl Environment for Node {
 
     fn has_room(&self) -> Result<(), ApiError> {
         self.space.check(clock::running())
+    }
+
+    fn disk(&self) -> Option<Disk> {
+        self.space.left().map(|(left, size)| Disk { size, left })
     }
 
     fn relief(&self) -> Option<u64> {

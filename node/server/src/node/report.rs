@@ -244,6 +244,7 @@ fn partition(
         split: partition.split.as_ref().map(|split| Id(split.child)),
         leader: leader.map(Id),
         usage: None,
+        is_pinned: partition.is_pinned,
         max_bytes: table.map(|table| splits::max_bytes(catalog, table)),
     }
 }

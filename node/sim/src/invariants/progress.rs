@@ -54,7 +54,7 @@ pub fn hold(picture: &Published) -> Verdict {
     })?;
     let away = picture.catalog.nodes().find(|node| node.away.is_some());
     ensure(away.is_none(), NAME, || format!("{away:?} is still taken to be away"))?;
-    let due = picture.catalog.due(ChangeLimits { per_node: NonZeroUsize::MIN });
+    let due = picture.catalog.due(ChangeLimits::ONE_AT_A_TIME);
     ensure(due.is_empty(), NAME, || format!("this is still due: {due:?}"))?;
     let backup = picture.catalog.backups_under_way().next();
     ensure(backup.is_none(), NAME, || {

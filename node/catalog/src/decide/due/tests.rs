@@ -16,8 +16,8 @@ use crate::{
 
 const ZONES: [&str; 4] = ["a", "b", "c", "d"];
 
-fn limits(per_node: usize) -> ChangeLimits {
-    ChangeLimits { per_node: NonZeroUsize::new(per_node).unwrap() }
+fn limits(per_node: usize) -> ChangeLimits<'static> {
+    ChangeLimits { full: &[], per_node: NonZeroUsize::new(per_node).unwrap() }
 }
 
 /// Does what is due, and lets the groups follow. Whether there was anything.

@@ -73,7 +73,7 @@ fn remains_move_off_a_node_that_is_drained() {
     delete(&mut cluster);
     cluster.join("a");
     cluster.set_state(1, NodeState::Draining).unwrap();
-    for command in cluster.catalog.due(ChangeLimits { per_node: NonZeroUsize::MIN }) {
+    for command in cluster.catalog.due(ChangeLimits::ONE_AT_A_TIME) {
         cluster.run(&command).unwrap();
     }
     let added = cluster.partition(1).change.and_then(|change| change.add);

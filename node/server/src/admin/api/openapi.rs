@@ -64,6 +64,7 @@ fn list(it: &mut Description) {
     it.add::<api::Nodes>("get /v1/nodes", "All nodes");
     it.add::<api::Membership>("get /v1/membership", "How far this node has come on its way into the cluster");
     it.add::<api::Tasks>("get /v1/tasks", "The background tasks of all nodes");
+    it.add::<api::Balance>("get /v1/balance", "How bytes and load are spread, and what is to move");
     it.add::<api::Scrub>("post /v1/scrub", "Has all nodes check their files and compare their replicas now");
     it.add::<api::Scrub>("get /v1/scrub", "How far they are, and what they have found");
     it.add::<api::SlowRequests>("get /v1/slow", "The slowest requests of this node");
