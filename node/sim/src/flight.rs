@@ -209,6 +209,8 @@ pub enum Pace {
     Endless,
     /// It would never let the world rest. It runs only in `busy` worlds, until they calm down; all worlds also run single rounds of it.
     Periodic,
+    /// Likewise, but in `ailing` worlds.
+    Caring,
     /// It runs only while clusters are linked, which have a rest of their own.
     Linked,
 }
@@ -232,10 +234,8 @@ impl Pace {
             | Listed::Upkeep
             | Listed::AbandonedTransactions
             | Listed::TransactionRows
-            | Listed::Balance
-            | Listed::Repair
-            | Listed::Scrub
             | Listed::SidecarWatches => Self::Periodic,
+            Listed::Balance | Listed::Repair | Listed::Scrub => Self::Caring,
             Listed::Ship(..) | Listed::Members(_) | Listed::Tombstones => Self::Linked,
         }
     }

@@ -35,6 +35,8 @@ pub struct Plan {
     pub splits: Option<u64>,
     /// `None`: nodes run no periodic task on their own, and there are no exports and imports.
     pub busy: Option<BusyPlan>,
+    /// A replica is found damaged in one of so many steps, if ever. Then nodes also scrub and balance.
+    pub ailing: Option<u64>,
     /// How often nodes die before the end.
     pub lives: u64,
     /// Steps of a life at most.
@@ -280,6 +282,7 @@ impl Plan {
             clock_jumps: random.chance(1, 3),
             splits: random.chance(1, 2).then(|| random.within(30, 200)),
             busy: None,
+            ailing: None,
             steer: None,
             views: 0,
             archive: None,
@@ -305,7 +308,21 @@ impl Plan {
         Self::plain_cluster(seed).with_transactions()
     }
 
-    /// Likewise without transactions.
+    /// The same with damage, scrubs and balancing. Every second one has five nodes, so that replicas can move.
+    pub fn ailing_cluster(seed: u64) -> Self {
+        let plan = Self::cluster(seed);
+        let nodes = if seed.is_multiple_of(2) { 5 } else { plan.nodes };
+        let founders = if plan.founders == 1 { 1 } else { nodes };
+        Self { nodes, founders, ailing: Some(300 + seed % 5 * 300), ..plan }
+    }
+
+    /// Likewise with thirty nodes, all of which take their steps.
+    pub fn wide_cluster(seed: u64) -> Self {
+        let plan = Self::ailing_cluster(seed);
+        Self { nodes: 30, founders: 30, formed: true, names: 4, steps: 40_000, ..plan }
+    }
+
+    /// That of [`cluster`](Self::cluster) without transactions.
     pub fn plain_cluster(seed: u64) -> Self {
         let mut random = Random::new(!seed).fork();
         let nodes = if random.chance(1, 6) { 5 } else { 3 };

@@ -60,6 +60,10 @@ impl Tuning {
             (troubled.intervals, troubled.transfer) = (plan.intervals, plan.transfer);
             troubled.partition_bytes = plan.partition_bytes;
         }
+        if plan.ailing.is_some() {
+            troubled.intervals.load = Duration::from_millis(500);
+            troubled.balance_floors.bytes = 20.0;
+        }
         let mut calm = troubled;
         if let Some(plan) = plan.archive {
             troubled.changes_kept = plan.changes_kept.unwrap_or(FOR_EVER);

@@ -9,6 +9,7 @@
 //!            settle ─► read everything ─► power loss ─► settle ─► read everything ─► check (rest)
 //! ```
 
+mod ailing;
 mod archive;
 mod busy;
 mod calls;
@@ -251,6 +252,7 @@ impl<'a> World<'a> {
             }
             self.trouble_archive()?;
             self.ask_for_job();
+            self.ail();
             let turn = self.draw_turn();
             match self.take_turn(turn, true) {
                 Ok(()) => self.stopped_if_hit()?,

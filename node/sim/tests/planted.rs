@@ -31,7 +31,7 @@ them, never a release. `make planted` arms one after the other and runs the simu
 
 The last column names the run and its seed: a single node, a cluster, nodes that are forming a cluster, the units of a
 table, clusters in several regions, or a cluster with sidecars.
-`archived` runs have archived tables, `busy` runs also exports, imports and all periodic tasks, `contended` runs little but transactions, and `plain` runs no transactions.
+`archived` runs have archived tables, `busy` runs also exports, imports and all periodic tasks, `ailing` runs damage, scrubs and balancing, `contended` runs little but transactions, and `plain` runs no transactions.
 `stopped` means that the node ended itself, by a check of its own, although nothing had failed; `panic` that an
 assertion in it did not hold; `replies` that a client got what cannot be; `forming` that there were two clusters, or
 none; `units` that a table got too many, or too few. Every other check is explained in the file of its name in
@@ -56,13 +56,14 @@ enum World {
     ArchivedCluster,
     BusyNode,
     BusyCluster,
+    AilingCluster,
     Regions,
     Sidecars,
 }
 
 impl World {
     /// All of them; those first that take least.
-    const ALL: [Self; 14] = [
+    const ALL: [Self; 15] = [
         Self::Forming,
         Self::Units,
         Self::Node,
@@ -71,6 +72,7 @@ impl World {
         Self::ArchivedCluster,
         Self::BusyNode,
         Self::BusyCluster,
+        Self::AilingCluster,
         Self::ContendedNode,
         Self::ContendedCluster,
         Self::PlainNode,
@@ -93,6 +95,7 @@ impl World {
             Self::ArchivedCluster => "archived-cluster",
             Self::BusyNode => "busy-node",
             Self::BusyCluster => "busy-cluster",
+            Self::AilingCluster => "ailing-cluster",
             Self::Regions => "regions",
             Self::Sidecars => "sidecars",
         }
@@ -111,6 +114,7 @@ impl World {
             Self::ArchivedCluster => Some(Plan::archived_cluster(seed)),
             Self::BusyNode => Some(Plan::busy(seed)),
             Self::BusyCluster => Some(Plan::busy_cluster(seed)),
+            Self::AilingCluster => Some(Plan::ailing_cluster(seed)),
         }
     }
 }

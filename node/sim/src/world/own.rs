@@ -33,8 +33,9 @@ impl World<'_> {
                 {
                     0
                 }
+                Pace::Caring if self.plan.ailing.is_some() && !self.is_calm => 0,
                 Pace::Linked if self.is_linked() => self.draw_naps(),
-                Pace::Periodic | Pace::Linked => continue,
+                Pace::Periodic | Pace::Caring | Pace::Linked => continue,
             };
             if let Some((node, task)) = self.nodes.get_mut(at).zip(OwnTask::listed(&env, task)) {
                 node.own.push(OwnTask { naps, ..task });

@@ -77,6 +77,7 @@ impl World<'_> {
         self.weights = Weights::even();
         self.network.heal();
         self.end_tasks(Pace::Periodic);
+        self.end_tasks(Pace::Caring);
         self.tuning.set_calm(true);
         self.archived.iter().for_each(|it| it.stores.set_calm(true));
         for at in 0..self.nodes.len() {
@@ -136,7 +137,8 @@ impl World<'_> {
             let (partition, leader) = (handle.partition(), handle.leader());
             let (applied, committed) = (handle.applied(), handle.committed());
             let serves = if handle.is_serving() { " serves" } else { "" };
-            format!("{partition}: {applied} of {committed}, led by {leader:?}{serves}")
+            let damaged = if handle.is_damaged() { " damaged" } else { "" };
+            format!("{partition}: {applied} of {committed}, led by {leader:?}{serves}{damaged}")
         });
         let own: Vec<_> = node.own.iter().map(|own| own.purpose).collect();
         let (settled, jobs) = (process.is_settled(), node.jobs.len());
@@ -165,6 +167,7 @@ impl World<'_> {
             })
             && (!self.has_peers() || agreement::is_reached(&self.sites()))
             && self.are_transactions_over()
+            && self.is_all_repaired()
             && self.is_all_fed()
             && self.is_all_uploaded()
     }
@@ -314,6 +317,9 @@ impl World<'_> {
         self.summary.entries += global_indexes::hold(&self.sites())?;
         transactions::nothing_is_left(&self.sites())?;
         self.summary.imports = jobs::imports_hold(&self.sites())?;
+        let weighed =
+            self.catalog_at(0).map_or(0, |it| it.partitions().filter(|it| it.is_weighed).count());
+        self.summary.weighed = weighed as u64;
         self.epochs.hold()?;
         replicas::hold(&self.sites())?;
         agreement::hold(&self.sites())

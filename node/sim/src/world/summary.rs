@@ -43,6 +43,10 @@ pub struct Summary {
     pub exports: u64,
     /// Imports that were compared with their files.
     pub imports: u64,
+    /// Replicas that were found damaged.
+    pub damaged: u64,
+    /// Partitions that the balancer had weighed in the end.
+    pub weighed: u64,
     /// Nodes that joined a cluster.
     pub joined: u64,
     /// How often a node was silent for so long that others were to take its place.

@@ -1,5 +1,6 @@
 //! Runs by the thousand.
 
+mod ailing;
 mod archives;
 mod busy;
 mod clusters;

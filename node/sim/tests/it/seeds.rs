@@ -31,6 +31,8 @@ fn add(sum: &mut Summary, one: &Summary) {
     sum.splits += one.splits;
     sum.exports += one.exports;
     sum.imports += one.imports;
+    sum.damaged += one.damaged;
+    sum.weighed += one.weighed;
     sum.entries += one.entries;
     sum.terms += one.terms;
     sum.away += one.away;

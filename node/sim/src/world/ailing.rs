@@ -1,0 +1,56 @@
+//! A run in which replicas are found damaged, and operators ask for scrubs.
+//!
+//! The stores stay sound, so every other check holds as before. A scrub that finds a difference is a violation.
+
+use std::sync::Arc;
+
+use stator_catalog::REPLICAS;
+use stator_coordinator::{members, scrub};
+use stator_replica::ReplicaHandle;
+
+use super::World;
+
+impl World<'_> {
+    /// Now and then a node finds damage, or begins a scrub.
+    pub(super) fn ail(&mut self) -> Option<()> {
+        let every = self.plan.ailing?;
+        let at = self.random.chance(2, every).then(|| self.random.place(self.nodes.len()))?;
+        let process = self.nodes.get(at)?.process.as_ref()?;
+        if self.random.chance(1, 2) {
+            scrub::begin_here(&*process.around);
+            return Some(());
+        }
+        let replicas = &process.picture.replicas;
+        let handle = replicas.values().nth(self.random.place(replicas.size()))?;
+        // One that waits for its first snapshot has nothing that could be damaged.
+        if handle.applied().get() > 0 {
+            self.trace.note(format_args!(
+                "{} n{}: {} is damaged",
+                self.moment,
+                at + 1,
+                handle.partition()
+            ));
+            handle.mark_damaged();
+            self.summary.damaged += 1;
+        }
+        Some(())
+    }
+
+    /// Whether no replica is damaged that its group could rebuild.
+    pub(super) fn is_all_repaired(&self) -> bool {
+        if self.plan.ailing.is_none() {
+            return true;
+        }
+        let sites = self.sites();
+        sites.iter().all(|(_, view, _)| {
+            let can_be_rebuilt = |handle: &Arc<ReplicaHandle>| {
+                let voters = members(&view.catalog, handle.partition());
+                let views = sites.iter().filter(|(node, ..)| voters.contains(node));
+                let mut replicas =
+                    views.filter_map(|(_, view, _)| view.replicas.get(&handle.partition()));
+                voters.len() >= REPLICAS && replicas.any(|it| !it.is_damaged())
+            };
+            !view.replicas.values().any(|handle| handle.is_damaged() && can_be_rebuilt(handle))
+        })
+    }
+}
