@@ -53,6 +53,9 @@ pub struct ScaledPool {
     /// How many nodes the load asks for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recommended_replicas: Option<i32>,
+    /// What keeps the pool from having fewer nodes, while it has more than autoScaling.minReplicas.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scale_in_held_by: Option<String>,
     /// The size that storage.autoGrow has chosen. It counts if it is larger than storage.size.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub desired_storage_size: Option<String>,

@@ -36,31 +36,54 @@ pub(super) fn recommend(
     history: &History,
     settings: &Scaling,
 ) -> Option<Recommendation> {
-    let limits = [
-        ("CPU", Metric::Cpu, CPU),
-        ("disk", Metric::Disk, DISK * growth(spec)),
-        ("replicas", Metric::Replicas, REPLICAS),
-    ];
     let needed = |window, pick: fn((f64, f64)) -> f64| {
-        let each = limits.iter().map(|(name, metric, limit)| {
-            Some((
-                name,
-                pick(range(history.get(*metric, TOTAL), settings.samples(window))?) / limit,
-            ))
-        });
-        let (name, needed) = each
-            .collect::<Option<Vec<_>>>()?
-            .into_iter()
-            .max_by(|one, other| one.1.total_cmp(&other.1))?;
-        // Each zone has a whole copy of the data, so the smallest one decides.
-        let zones = spec.zones.as_ref().map_or(1, |zones| zones.len().max(1)) as u64;
-        let nodes = whole(needed).div_ceil(zones).saturating_mul(zones);
-        let nodes = bounds.clamp(i32::try_from(nodes).unwrap_or(i32::MAX));
+        let (name, needed) = scarcest(spec, history, settings.samples(window), pick)?;
+        let nodes = bounds.clamp(in_whole_zones(spec, needed));
         Some(Recommendation { nodes, reason: format!("the use of {name} asks for {needed:.2}") })
     };
     let more = needed(settings.scale_out_after, |(lowest, _)| lowest);
     let fewer = needed(settings.nodes_scale_in_after, |(_, highest)| highest / AFTERWARDS);
     more.filter(|it| it.nodes > spec.replicas).or(fewer.filter(|it| it.nodes < spec.replicas))
+}
+
+/// What keeps a pool from having fewer nodes, in words that stay while the cause does. `None` if it has its least, or nothing is known.
+pub(super) fn kept_by(
+    spec: &NodePoolSpec,
+    bounds: NodeScaling,
+    history: &History,
+) -> Option<String> {
+    let (name, needed) = scarcest(spec, history, 1, |(_, highest)| highest / AFTERWARDS)?;
+    (bounds.clamp(0) < spec.replicas).then(|| match in_whole_zones(spec, needed) < spec.replicas {
+        true => "the load has not been low for long enough".to_owned(),
+        false => format!("the use of {name} would be too high on fewer nodes"),
+    })
+}
+
+/// The resource that asks for most nodes in the last samples, and for how many.
+fn scarcest(
+    spec: &NodePoolSpec,
+    history: &History,
+    samples: usize,
+    pick: fn((f64, f64)) -> f64,
+) -> Option<(&'static str, f64)> {
+    let limits = [
+        ("CPU", Metric::Cpu, CPU),
+        ("disk", Metric::Disk, DISK * growth(spec)),
+        ("replicas", Metric::Replicas, REPLICAS),
+    ];
+    let each = limits.map(|(name, metric, limit)| {
+        Some((name, pick(range(history.get(metric, TOTAL), samples)?) / limit))
+    });
+    each.into_iter()
+        .collect::<Option<Vec<_>>>()?
+        .into_iter()
+        .max_by(|one, other| one.1.total_cmp(&other.1))
+}
+
+/// Each zone has a whole copy of the data, so the smallest one decides.
+fn in_whole_zones(spec: &NodePoolSpec, needed: f64) -> i32 {
+    let zones = spec.zones.as_ref().map_or(1, |zones| zones.len().max(1)) as u64;
+    i32::try_from(whole(needed).div_ceil(zones).saturating_mul(zones)).unwrap_or(i32::MAX)
 }
 
 /// By which factor disks may still grow. That comes before more nodes.
@@ -125,5 +148,26 @@ pub(super) mod tests {
         );
         assert_eq!(after(&six, 30, &usage(1.5, 0.0, 0.0)), None);
         assert_eq!(after(&six, 30, &usage(0.0, 1.7, 0.0)), None);
+    }
+
+    #[test]
+    fn reserves_do_not_keep_nodes_and_what_does_is_named() {
+        let six = spec(6, &["a", "b", "c"]);
+        let sample = |data: f64| {
+            let each = (0..6).flat_map(|node| {
+                [(Metric::Disk, 0.5), (Metric::Data, data)]
+                    .map(|(it, value)| ((it, node.to_string()), value))
+            });
+            Sample(each.collect()).with_totals(2.0)
+        };
+        assert_eq!([0.01, 0.3].map(|data| after(&six, 30, &sample(data))), [Some(3), None]);
+        let kept = |spec: &NodePoolSpec, data| {
+            let mut history = History::default();
+            history.push(sample(data), &settings());
+            kept_by(spec, BOUNDS, &history)
+        };
+        assert_eq!(kept(&six, 0.3).unwrap(), "the use of disk would be too high on fewer nodes");
+        assert_eq!(kept(&six, 0.01).unwrap(), "the load has not been low for long enough");
+        assert_eq!(kept(&spec(3, &[]), 0.3), None);
     }
 }

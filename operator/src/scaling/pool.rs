@@ -12,6 +12,8 @@ use crate::node_pool::Disk;
 use crate::objects;
 use crate::quantity::compare;
 
+const MOVING: &str = "replicas move, or a node restarts";
+
 impl Scaler {
     pub(super) async fn scale_pool(&self, pool: &NodePool, is_new: bool) -> Result<(), Error> {
         let Some(status) = &pool.status else { return Ok(()) };
@@ -26,6 +28,12 @@ impl Scaler {
                 next = it.nodes.max(now - 1);
                 events.push(("NodesScaled", format!("nodes from {now} to {next}: {}", it.reason)));
             }
+            scaled.scale_in_held_by = match &recommended {
+                Some(it) if it.nodes < now => {
+                    (bounds.is_auto() && next == now).then(|| MOVING.to_owned())
+                }
+                Some(_) | None => nodes::kept_by(&spec, bounds, &self.history),
+            };
             scaled.desired_replicas = bounds.is_auto().then_some(next);
             scaled.recommended_replicas =
                 Some(bounds.clamp(recommended.map_or(now, |it| it.nodes)));

@@ -15,6 +15,7 @@ pub(super) enum Metric {
     Cpu,
     Cores,
     Disk,
+    Data,
     Replicas,
     PartitionBytes,
     PartitionLoad,
@@ -38,6 +39,7 @@ impl Metric {
             Self::Cpu => "process_cpu_seconds_total",
             Self::Cores => "stator_server_cores",
             Self::Disk => "stator_server_disk_used_ratio",
+            Self::Data => "stator_server_disk_data_ratio",
             Self::Replicas => "stator_replica_partitions",
             Self::PartitionBytes => "stator_replica_partition_bytes",
             Self::PartitionLoad => "stator_replica_partition_load",
@@ -47,7 +49,7 @@ impl Metric {
     pub(super) const fn subject(self) -> Subject {
         match self {
             Self::Consumed | Self::Refused => Subject::Units,
-            Self::Cpu | Self::Cores | Self::Disk | Self::Replicas => Subject::Node,
+            Self::Cpu | Self::Cores | Self::Disk | Self::Data | Self::Replicas => Subject::Node,
             Self::PartitionBytes | Self::PartitionLoad => Subject::Partition,
         }
     }
@@ -108,9 +110,13 @@ impl Sample {
             used / cores.map_or(1.0, |cores| cores.max(1.0)).min(cpu_limit)
         };
         let sum = |metric| (metric, self.of(metric).map(|(_, value)| value).sum());
+        // Each node has a reserve of its own, which goes with it. Older nodes do not say how much that is.
+        let data = |(node, used): (&str, f64)| {
+            *self.0.get(&(Metric::Data, node.to_owned())).unwrap_or(&used)
+        };
         let totals = [
             (Metric::Cpu, self.of(Metric::Cpu).map(part).sum()),
-            sum(Metric::Disk),
+            (Metric::Disk, self.of(Metric::Disk).map(data).sum()),
             sum(Metric::Replicas),
         ];
         self.0.retain(|(metric, _), _| metric.subject() != Subject::Node);

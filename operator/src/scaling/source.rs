@@ -156,7 +156,8 @@ fn confirm(mut sample: Sample, direct: &VecDeque<Sample>) -> Result<Sample, Hold
     for series @ (metric, key) in newest.0.keys().filter(|it| it.0.subject() != Subject::Partition)
     {
         let seen: Vec<f64> = direct.iter().filter_map(|it| it.0.get(series)).copied().collect();
-        let noise = if matches!(metric, Metric::Cpu | Metric::Disk) { 0.05 } else { 1.0 };
+        let noise =
+            if matches!(metric, Metric::Cpu | Metric::Disk | Metric::Data) { 0.05 } else { 1.0 };
         let fits = |value: &f64| {
             let Some((lowest, highest)) = range(&seen, seen.len()) else { return false };
             (lowest / TOLERANCE - noise..=highest * TOLERANCE + noise).contains(value)

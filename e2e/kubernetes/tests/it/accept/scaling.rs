@@ -96,8 +96,6 @@ async fn units_and_nodes_follow_prometheus_up_and_down_and_hold_while_it_lies_is
         let release = Hasty::with(&prometheus::url(namespace));
         let mut nodes = without_replicas(pool::with_disks_of("standard"));
         nodes["spec"]["autoScaling"] = json!({"maxReplicas": 6});
-        // A node reserves half of a disk of 1Gi, which would keep nodes from leaving.
-        nodes["spec"]["storage"]["size"] = json!("10Gi");
         nodes["spec"]["resources"] = json!({"limits": {"cpu": "120m"}, "requests": {"cpu": "50m"}});
         let manifests = [nodes, scaled_table("orders", 20)];
         apply_all(namespace, &manifests).await;
@@ -117,8 +115,8 @@ async fn units_and_nodes_follow_prometheus_up_and_down_and_hold_while_it_lies_is
 
         prometheus::start(namespace, Mode::Lying).await;
         let held = until_reason(namespace, "MetricsImplausible").await;
-        // A sample takes nine queries, and one if the first shows that it is stale.
-        prometheus::until_asked(namespace, 9 * SAMPLES).await;
+        // A sample takes ten queries, and one if the first shows that it is stale.
+        prometheus::until_asked(namespace, 10 * SAMPLES).await;
         prometheus::start(namespace, Mode::Stale).await;
         load.kill().await;
         prometheus::until_asked(namespace, SAMPLES).await;

@@ -29,6 +29,7 @@ pub(in crate::node) struct Forecast {
     left: IntGauge,
     lasts: IntGauge,
     used: Gauge,
+    data: Gauge,
 }
 
 impl Forecast {
@@ -43,8 +44,14 @@ impl Forecast {
             "The part of the disk that is used or reserved. At 1 the node refuses new data.",
         )?;
         registry.register(Box::new(used.clone()))?;
+        let data = Gauge::new(
+            "stator_server_disk_data_ratio",
+            "The data of the node, as a part of the data that its disk can take. Without the reserve, and without files of others.",
+        )?;
+        registry.register(Box::new(data.clone()))?;
         Ok(Self {
             used,
+            data,
             space,
             measured: Measured::default(),
             left: gauge(
@@ -73,6 +80,8 @@ impl Forecast {
         self.lasts.set(signed(lasts));
         let (left, all) = found?;
         self.used.set(1.0 - left as f64 / all.max(1) as f64);
+        let data: u64 = self.space.engine.table_files().iter().map(|file| file.bytes).sum();
+        self.data.set(data as f64 / (data + left).max(1) as f64);
         let missing = (all / SPARE).checked_sub(left).filter(|missing| *missing > 0)?;
         Some(((all - left) / missing).clamp(MOST, LEAST))
     }
