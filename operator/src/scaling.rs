@@ -26,6 +26,7 @@ use crate::context::{Shared, is_paused};
 use crate::error::Chain;
 use crate::kinds::{NodePool, Table};
 
+mod damage;
 mod disks;
 mod history;
 mod nodes;
@@ -147,6 +148,9 @@ impl Scaler {
     async fn observe(&mut self, pool: &NodePool) {
         let cluster = self.context.clusters.get(&self.namespace);
         let sample = self.source.read(cluster.as_deref(), &self.namespace, &self.settings).await;
+        for report in std::mem::take(&mut self.source.damage) {
+            self.context.record_event(pool, report.type_, report.reason, &report.note).await;
+        }
         self.hold = sample.as_ref().err().cloned();
         match sample {
             Ok(sample) => {

@@ -4,6 +4,7 @@ use stator_admin_client::{Client, fetch};
 use strum::VariantArray;
 use tokio::time::Instant;
 
+use super::damage::{self, COUNTERS, Counts, Report};
 use super::sample::{Metric, Sample};
 use crate::objects;
 
@@ -16,6 +17,7 @@ pub(super) struct Scrape {
     /// When its process started.
     started: Option<f64>,
     pub(super) values: Sample,
+    damage: Counts,
 }
 
 impl Scrape {
@@ -29,7 +31,8 @@ impl Scrape {
 
     /// The labels that are read are names and ids: none has a space, a comma or a quote.
     pub(super) fn parse(node: &str, text: &str, at: Instant) -> Self {
-        let mut scrape = Self { at, started: None, values: Sample::default() };
+        let mut scrape =
+            Self { at, started: None, values: Sample::default(), damage: Counts::default() };
         for (series, value) in text.lines().filter_map(|line| line.split_once(' ')) {
             let (name, labels) = series.split_once('{').unwrap_or((series, ""));
             let Ok(value) = value.parse() else { continue };
@@ -41,11 +44,21 @@ impl Scrape {
             };
             if name == STARTED {
                 scrape.started = Some(value);
+            } else if let Some((_, count)) =
+                COUNTERS.iter().zip(&mut scrape.damage).find(|(it, _)| it.0 == name)
+            {
+                *count = value;
             } else if let Some(metric) = Metric::VARIANTS.iter().find(|it| it.name() == name) {
                 scrape.values.add(metric.series(label), value);
             }
         }
         scrape
+    }
+
+    /// The damage that this node has found or repaired since an earlier scrape.
+    pub(super) fn damage_since(&self, node: &str, before: &Self) -> Vec<Report> {
+        let before = if self.started == before.started { before.damage } else { Counts::default() };
+        damage::reports(node, before, self.damage)
     }
 
     /// The values, with the rates of counters since an earlier scrape; `None` if that was of another process.
@@ -87,5 +100,22 @@ mod tests {
         ];
         assert_eq!(scrape(1, 125, later).since(&before), Some(Sample(expected.into())));
         assert_eq!(scrape(2, 125, later).since(&before), None);
+    }
+
+    #[test]
+    fn damage_is_reported_once_and_again_after_a_restart() {
+        let scrape = |started: u32, damaged: u32| {
+            let text = format!("{STARTED} {started}\nstator_replica_damaged_total {damaged}\n");
+            Scrape::parse("node-0", &text, Instant::now())
+        };
+        let notes = |now: Scrape| -> Vec<_> {
+            now.damage_since("node-0", &scrape(1, 2))
+                .into_iter()
+                .map(|it| (it.reason, it.note[..10].to_owned()))
+                .collect()
+        };
+        assert_eq!(notes(scrape(1, 2)), []);
+        assert_eq!(notes(scrape(1, 5)), [("ReplicaDamaged", "node-0: 3 ".to_owned())]);
+        assert_eq!(notes(scrape(2, 1)), [("ReplicaDamaged", "node-0: 1 ".to_owned())]);
     }
 }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 use futures_util::future::join_all;
 use stator_admin::api::{Node, NodeState};
 
+use super::damage::Report;
 use super::history::range;
 use super::prometheus;
 use super::sample::{Metric, Sample, Subject};
@@ -73,6 +74,8 @@ pub(super) struct Source {
     scrapes: BTreeMap<String, Scrape>,
     /// The last samples of the nodes, without a gap.
     direct: VecDeque<Sample>,
+    /// What nodes have counted of damage, until it is recorded.
+    pub(super) damage: Vec<Report>,
 }
 
 impl Source {
@@ -93,6 +96,10 @@ impl Source {
             .iter()
             .map(async |node| Some((node.clone(), Scrape::of(node, namespace, client).await?)));
         self.scrapes = join_all(scrapes).await.into_iter().flatten().collect();
+        for (node, scrape) in &self.scrapes {
+            self.damage
+                .extend(before.get(node).into_iter().flat_map(|it| scrape.damage_since(node, it)));
+        }
         let sample = sum(&nodes, &before, &self.scrapes)?;
         let Some(url) = &settings.prometheus.url else { return Ok(sample) };
         direct.push_front(sample);
