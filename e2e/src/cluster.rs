@@ -87,7 +87,7 @@ impl Cluster {
     /// # Panics
     /// If one does not become ready in time.
     pub async fn start_by(program: &Path, count: u8) -> Self {
-        Self::start_members(CLUSTER, count, "", Some(program)).await
+        Self::start_members(CLUSTER, (count, count), "", Some(program)).await
     }
 
     /// Likewise, each with these lines at the end of its configuration.
@@ -98,19 +98,37 @@ impl Cluster {
         Self::start_as(CLUSTER, count, more).await
     }
 
+    /// Likewise, in three zones.
+    ///
+    /// # Panics
+    /// If one does not become ready in time.
+    pub async fn start_in_zones(count: u8, more: &str) -> Self {
+        Self::start_members(CLUSTER, (count, 3), &(NO_DELAY.to_owned() + more), None).await
+    }
+
     /// Likewise, as the cluster with this id.
     ///
     /// # Panics
     /// If one does not become ready in time.
     pub async fn start_as(id: &str, count: u8, more: &str) -> Self {
-        Self::start_members(id, count, more, None).await
+        Self::start_members(id, (count, count), more, None).await
     }
 
-    async fn start_members(id: &str, count: u8, more: &str, program: Option<&Path>) -> Self {
+    async fn start_members(
+        id: &str,
+        (count, zones): (u8, u8),
+        more: &str,
+        program: Option<&Path>,
+    ) -> Self {
         let addresses = free_addresses(count);
         let member = |at: usize, address: Ipv4Addr| {
             let mut site = Site::of_member(|data| {
-                configuration(at, &addresses, data, None).replacen(CLUSTER, id, 1) + more
+                let text = configuration(at, &addresses, data, None).replacen(CLUSTER, id, 1);
+                text.replacen(
+                    &format!("zone-{at}"),
+                    &format!("zone-{}", at % usize::from(zones)),
+                    1,
+                ) + more
             });
             site.run(program.map(Path::to_owned));
             Member { node: None, site, address }

@@ -8,6 +8,7 @@
 //!
 //! The time until writes are acknowledged again is printed, not asserted: it depends on the machine.
 
+mod balance;
 mod content;
 mod declared_backups;
 pub(crate) mod disks;

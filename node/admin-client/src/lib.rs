@@ -11,8 +11,8 @@ use hyper::{Method, StatusCode};
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use stator_admin::api::{
-    AccessKeys, Backup, BackupObject, Backups, CheckArchive, Checked, Clusters, Command, Contents,
-    DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, DeletedTables, Explain,
+    AccessKeys, Backup, BackupObject, Backups, Balance, CheckArchive, Checked, Clusters, Command,
+    Contents, DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, DeletedTables, Explain,
     Explanation, Id, KeyChange, Membership, NewAccessKey, NewBackup, Nodes, Partition, Partitions,
     Refused, Regions, ReleaseTable, Replicas, Reset, RestoreArchived, ScaleUnits, Scrub,
     SlowRequests, Status, Store, Stores, Table, Tables, Tasks,
