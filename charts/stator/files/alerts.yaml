@@ -167,6 +167,16 @@ groups:
         Writes reach that region only when its clocks have reached their time. Correct the clocks of the hosts in both regions:
         kubectl get globaltables --namespace {{ $labels.namespace }} --output wide
       runbook_url: docs/operations/global-tables-on-kubernetes.md#what-conditions-mean
+  - alert: StatorDamageRemains
+    expr: max by (namespace, pod) (stator_server_tasks_failing{kind=~"repair|scrub"}) > 0
+    for: 1h
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.pod }} in {{ $labels.namespace }} has found damage that is not repaired"
+      description: >-
+        No healthy replica is up, or replicas differ without a majority. Its log names the partitions:
+        kubectl logs --namespace {{ $labels.namespace }} {{ $labels.pod }}
+      runbook_url: docs/operations/damage.md#damaged-files
   - alert: StatorEncryptionKeyDown
     expr: min by (namespace, key) (stator_encryption_key_up) == 0
     for: 10m

@@ -22,6 +22,7 @@ mod moves;
 mod one_database;
 pub(crate) mod outage;
 mod pages;
+mod repair;
 mod rolling;
 mod tasks;
 pub(crate) mod watch;

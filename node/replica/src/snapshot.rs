@@ -378,7 +378,16 @@ impl SnapshotInbox {
         Ok(())
     }
 
+    /// Not in a keyspace with a damaged file, if there is another: the snapshot could start a compaction that reads the damage.
     fn mint(&mut self) -> TabletId {
+        let damaged = self.engine.damaged_files();
+        let is_sound =
+            |tablet: &TabletId| damaged.iter().all(|file| file.keyspace != tablet.keyspace);
+        let sound = (0..KEYSPACES).map(|_| self.next_tablet()).find(is_sound);
+        sound.unwrap_or_else(|| self.next_tablet())
+    }
+
+    fn next_tablet(&mut self) -> TabletId {
         let counter = self.minted;
         self.minted = counter.checked_add(1).expect("no process receives 2^31 snapshots");
         let [.., low] = counter.to_be_bytes();

@@ -173,7 +173,8 @@ pub struct TableFile {
     pub id: u64,
     /// Its size.
     pub bytes: u64,
-    pub(crate) keyspace: u8,
+    /// Its keyspace.
+    pub keyspace: u8,
     /// Those of its first and its last key.
     pub(crate) prefixes: RangeInclusive<u64>,
 }

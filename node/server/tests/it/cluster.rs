@@ -133,6 +133,11 @@ seeds: [{}]
         &self.place(at).running.as_ref().expect("runs").0
     }
 
+    /// The folder of a node's store.
+    pub(crate) fn store(&self, at: usize) -> std::path::PathBuf {
+        self.place(at).data.path().join("store")
+    }
+
     /// Ends a node as a signal would.
     pub(crate) fn stop(&mut self, at: usize) {
         let (node, running) = self.place_mut(at).running.take().expect("runs");

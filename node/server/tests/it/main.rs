@@ -14,5 +14,6 @@ mod operate;
 mod peer;
 mod process;
 mod replies;
+mod scrub;
 mod stop;
 mod support;

@@ -1,0 +1,120 @@
+//! Bits flip in the files of one node, while clients read and write there.
+
+use std::fs::{self, File};
+use std::os::unix::fs::FileExt as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use aws_sdk_dynamodb::Client;
+use stator_e2e::client::make_table;
+use stator_e2e::cluster::Cluster;
+use stator_e2e::random::{Random, seed};
+use stator_e2e::run::{cases, evidence};
+use stator_e2e::wait::until_ok;
+use stator_e2e::writers::{PK, Writers, put};
+
+const TABLES: u64 = 3;
+const ITEMS: u64 = 150;
+/// Kilobytes of each.
+const UNITS: usize = 20;
+/// Files come after a mebibyte, and reads miss the cache.
+const MEMORY: &str = "memory: {cacheMib: 1, writeBufferMib: 8}\n";
+const LIMIT: Duration = Duration::from_secs(120);
+const DAMAGED: &str = "stator_replica_damaged_total";
+
+fn name(table: u64) -> String {
+    format!("table-{}", table % TABLES)
+}
+
+/// The large files of a store's tables.
+fn files(data: &Path) -> Vec<PathBuf> {
+    let entries = |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten();
+    let tables =
+        entries(data.join("store/keyspaces")).flat_map(|it| entries(it.path().join("tables")));
+    let large = tables.filter(|it| it.metadata().is_ok_and(|it| it.len() > 200_000));
+    let mut found: Vec<_> = large.map(|it| it.path()).collect();
+    found.sort();
+    found
+}
+
+/// `None` if the file is gone.
+fn flip(path: &Path, random: &mut Random) -> Option<()> {
+    let file = File::options().read(true).write(true).open(path).ok()?;
+    let (at, mut byte) = (random.below(file.metadata().ok()?.len()), [0]);
+    file.read_exact_at(&mut byte, at).ok()?;
+    file.write_all_at(&[byte[0] ^ 1 << random.below(8)], at).ok()
+}
+
+/// Compares all items with what was put.
+async fn scan_all(client: &Client, consistent: bool) {
+    for table in 0..TABLES {
+        let pages =
+            client.scan().table_name(name(table)).consistent_read(consistent).into_paginator();
+        let items: Vec<_> =
+            pages.items().send().try_collect().await.expect("no client gets an error");
+        let number =
+            |item: &std::collections::HashMap<_, aws_sdk_dynamodb::types::AttributeValue>| {
+                item.get(PK.name).and_then(|it| it.as_n().ok()?.parse::<u64>().ok()).expect("a key")
+            };
+        let filled: Vec<_> = items.iter().filter(|item| number(item) < ITEMS).collect();
+        assert_eq!(filled.len() as u64, ITEMS);
+        for item in filled {
+            let expected = put(client, "", (number(item), table), UNITS);
+            assert!(expected.get_item().as_ref() == Some(item), "a wrong item {}", number(item));
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_damaged_file_fails_no_request_and_leaves_the_disk() {
+    let seed = seed();
+    println!("STATOR_SEED={seed}");
+    let (mut cluster, mut random) = (Cluster::start_in_zones(3, MEMORY).await, Random::new(seed));
+    let client = cluster.clients().swap_remove(0);
+    for table in 0..TABLES {
+        make_table(&client, &name(table), PK, None).await;
+        for item in 0..ITEMS {
+            put(&client, &name(table), (item, table), UNITS).send().await.unwrap();
+        }
+    }
+    let writer = client.clone();
+    let writers = Writers::begin(30, move |at| put(&writer, &name(at), (ITEMS + at % 7, 0), 1));
+    let (rounds, mut by_scrub) = (cases(8).min(200), 0);
+    for round in 0..rounds {
+        // The damaged replica leads in every second round.
+        for partition in 1..=TABLES {
+            let lead = format!("lead p{partition} node-{}", round % 2);
+            until_ok(LIMIT, async || cluster.try_admin(0, &lead).await).await;
+        }
+        let before = cluster.metric(0, DAMAGED).await;
+        let file = until_ok(LIMIT, async || {
+            let file = random.pick(&files(&cluster.data(0))).clone();
+            flip(&file, &mut random).map(|()| file).ok_or_else(String::new)
+        })
+        .await;
+        scan_all(&client, round % 2 == 0).await;
+        // The bit may lie where no read comes. The scrub of the week finds it then.
+        if cluster.metric(0, DAMAGED).await == before {
+            by_scrub += 1;
+            let _ = cluster.try_admin(1, "scrub").await;
+        }
+        until_ok(LIMIT, async || {
+            let status = cluster.admin_text(1, "status").await;
+            let is_repaired = !file.exists() && !status.contains("failing task");
+            is_repaired.then_some(()).ok_or(format!("{}: {status}", file.display()))
+        })
+        .await;
+    }
+    scan_all(&client, false).await;
+    let tally = writers.next(1).await;
+    assert_eq!((tally.failed, tally.throttled), (0, 0));
+    let scrub = until_ok(LIMIT, async || cluster.try_admin(2, "scrub").await).await.to_string();
+    assert_eq!(scrub.matches(r#""found":[]"#).count(), 3, "{scrub}");
+    let rebuilt = cluster.metric(0, "stator_replica_rebuilt_total").await;
+    assert!(rebuilt > 0.0 && rebuilt == cluster.metric(0, DAMAGED).await && by_scrub < rounds);
+    cluster.assert_sound();
+    evidence(
+        "damaged-replicas",
+        &[("damages", &rounds), ("by_scrub", &by_scrub), ("rebuilt", &rebuilt), ("errors", &0)],
+    );
+}
