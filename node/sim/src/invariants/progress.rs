@@ -5,8 +5,6 @@
 //!
 //! Reference: stator-replica (`Core::flush`), stator-server (`threads/core.rs`: the core blocks on its queue).
 
-use std::num::NonZeroUsize;
-
 use stator_catalog::ChangeLimits;
 use stator_model::TableStatus;
 use stator_replica::Published;

@@ -4,6 +4,7 @@
 // clippy allows unwrap and indexing in tests, and takes helpers for tests only below `cfg(test)`.
 #[cfg(test)]
 mod damaged;
+#[cfg(test)]
 mod engines;
 #[cfg(test)]
 mod hazards;

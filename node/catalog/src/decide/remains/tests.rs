@@ -1,5 +1,3 @@
-use std::num::NonZeroUsize;
-
 use stator_model::{DescriptionVersion, STREAM_RETENTION_MILLIS, StreamView};
 
 use super::super::testing::{Cluster, NOW, new_table};
