@@ -4190,6 +4190,11 @@ spec:
                 description: How many nodes there are.
                 format: int32
                 type: integer
+              scaleInHeldBy:
+                description: >-
+                  What keeps the pool from having fewer nodes, while it has more than
+                  autoScaling.minReplicas.
+                type: string
               selector:
                 description: Which pods are nodes, for autoscalers.
                 type: string
