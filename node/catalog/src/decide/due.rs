@@ -104,7 +104,10 @@ impl Catalog {
     /// The first node whose state would move a vote if it were declared again: when it was, no other node could
     /// take the vote.
     fn vote_due(&self) -> Option<Command> {
-        self.nodes().find_map(|node| {
+        // All open nodes would give the same answer.
+        let first_open = self.nodes().find(|node| node.is_open()).map(|node| node.id);
+        let mut asked = self.nodes().filter(|node| !node.is_open() || Some(node.id) == first_open);
+        asked.find_map(|node| {
             let (node, generation, state) = (node.id, node.generation, node.state);
             let again = Command::Node(NodeCommand::SetState { node, generation, state });
             let decided = self.decide(&again, UnixMillis(0)).ok()?;

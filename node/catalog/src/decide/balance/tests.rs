@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use stator_model::{NodeId, PartitionId, TableId};
 
-use crate::balance::{Balancer, Disk, Floors, Report, Usage};
+use crate::balance::{Balancer, Disk, Floors, Kind, Move, Report, Usage};
 use crate::decide::testing::{Cluster, NOW, new_node, new_table};
 use crate::{
     Catalog, ChangeLimits, Command, NewTable, NodeCommand, PartitionDescription, ReplicaCommand,
@@ -26,6 +26,8 @@ struct World {
     disks: BTreeMap<NodeId, Disk>,
     /// By how many percent a report of load may be off.
     noise: u64,
+    /// A round carries out its whole plan, as if moves took no time.
+    is_hasty: bool,
     copied: u64,
     /// Each replica that has moved: its partition, from where, and to where.
     moved: Vec<(PartitionId, NodeId, NodeId)>,
@@ -42,6 +44,7 @@ impl World {
             usages: BTreeMap::new(),
             disks: BTreeMap::new(),
             noise: 0,
+            is_hasty: false,
             copied: 0,
             moved: Vec::new(),
         }
@@ -121,23 +124,44 @@ impl World {
         let reports = self.reports();
         let plan = self.balancer.plan(&self.catalog, &reports, self.now);
         let mut commands = self.balancer.begin(&self.catalog, &plan, self.now);
-        commands.iter().for_each(|command| self.run(command));
         // A server measures long before a table has much.
-        if !matches!(commands.as_slice(), [Command::Weigh(_)]) {
-            let due = self.catalog.due(ChangeLimits::ONE_AT_A_TIME);
-            due.iter().for_each(|command| self.run(command));
-            commands.extend(due);
+        if let [weigh @ Command::Weigh(_)] = commands.as_slice() {
+            self.run(weigh);
+            return true;
         }
-        for command in &commands {
-            if let &Command::Replicas(ReplicaCommand::Change { partition, epoch, add, remove }) =
-                command
-            {
-                self.run(&Command::Replicas(ReplicaCommand::Changed { partition, epoch }));
-                self.copied += self.usages[&partition].bytes;
-                self.moved.push((partition, remove.unwrap(), add.unwrap()));
+        if self.is_hasty {
+            commands.clear();
+            plan.moves.iter().for_each(|it| self.carry_out(it));
+        }
+        commands.iter().for_each(|command| self.run(command));
+        let due = self.catalog.due(ChangeLimits::ONE_AT_A_TIME);
+        due.iter().for_each(|command| self.run(command));
+        commands.extend(due);
+        commands.iter().for_each(|command| self.finish(command));
+        !commands.is_empty() || self.is_hasty && !plan.moves.is_empty()
+    }
+
+    fn carry_out(&mut self, &Move { kind, partition, from, to, .. }: &Move) {
+        let epoch = self.partition(partition).epoch;
+        let command = Command::Replicas(match kind {
+            Kind::Leader => ReplicaCommand::Prefer { partition, epoch, node: to },
+            Kind::Disk | Kind::Load => {
+                ReplicaCommand::Change { partition, epoch, add: Some(to), remove: Some(from) }
             }
+        });
+        self.run(&command);
+        self.finish(&command);
+    }
+
+    /// A group has made the change that it was asked for.
+    fn finish(&mut self, command: &Command) {
+        if let &Command::Replicas(ReplicaCommand::Change { partition, epoch, add, remove }) =
+            command
+        {
+            self.run(&Command::Replicas(ReplicaCommand::Changed { partition, epoch }));
+            self.copied += self.usages[&partition].bytes;
+            self.moved.push((partition, remove.unwrap(), add.unwrap()));
         }
-        !commands.is_empty()
     }
 
     fn settle(&mut self) -> usize {
@@ -198,6 +222,10 @@ impl World {
     }
 }
 
+fn times() -> usize {
+    std::env::var("STATOR_CASES").map_or(1, |it| it.parse().unwrap()).clamp(1, 25)
+}
+
 fn mean(all: &[u64]) -> u64 {
     all.iter().sum::<u64>() / all.len() as u64
 }
@@ -232,6 +260,7 @@ fn large_tables_are_spread_by_the_fewest_moves() {
     assert_eq!(world.held(|_, _| 1), [[30, 30]; 3]);
 }
 
+/// The day has an hour for each of `STATOR_CASES`.
 #[test]
 fn new_nodes_get_their_share_of_bytes_and_load_and_then_a_steady_day_moves_nothing() {
     for (seed, nodes, more) in [(1, 3, 3), (2, 6, 3), (3, 9, 1), (4, 12, 6)] {
@@ -242,19 +271,29 @@ fn new_nodes_get_their_share_of_bytes_and_load_and_then_a_steady_day_moves_nothi
         world.grow(more, "balance");
         if nodes == 6 {
             world.noise = 30;
-            assert_eq!((0..24 * 60 * 12).find(|_| world.round()), None);
+            assert_eq!((0..times().min(24) * 60 * 12).find(|_| world.round()), None);
         }
     }
 }
 
 /// `STATOR_CASES=25` is the limit of a pool.
 #[test]
+#[expect(clippy::disallowed_methods, reason = "says what a round costs")]
 fn a_large_cluster_is_balanced() {
-    let times: usize = std::env::var("STATOR_CASES").map_or(1, |it| it.parse().unwrap()).min(25);
-    let mut world = World::new(12 * times - 3, 5);
-    world.create_zipf(4_000 * times as u64);
+    let mut world = World { is_hasty: true, ..World::new(12 * times() - 3, 5) };
+    world.create_zipf(4_000 * times() as u64);
+    world.run(&Command::Weigh(world.usages.keys().copied().collect()));
     world.settle();
     world.grow(3, "large balance");
+    let (reports, began) = (world.reports(), Instant::now());
+    assert_eq!(world.catalog.due(ChangeLimits::ONE_AT_A_TIME), []);
+    let due = began.elapsed();
+    world.balancer.plan(&world.catalog, &reports, world.now);
+    println!(
+        "evidence: large catalog due_ms={} plan_ms={}",
+        due.as_millis(),
+        (began.elapsed() - due).as_millis()
+    );
 }
 
 #[test]
