@@ -4,6 +4,7 @@ use std::ops::Bound;
 
 use stator_admin::api::{Scrub, ScrubProgress};
 use stator_coordinator::scrub::begin_here;
+use stator_coordinator::{Task, tasks};
 use stator_store::{Batch, Engine, FjallEngine, Options, keys};
 
 use crate::cluster::Cluster;
@@ -42,6 +43,11 @@ fn take_item(cluster: &mut Cluster, at: usize, nth: usize) -> usize {
 
 /// Scrubs until the node that compares the replicas reports so.
 fn until_scrub(cluster: &Cluster, is_so: impl Fn(&ScrubProgress) -> bool) {
+    // These nodes run only the tasks that a test starts.
+    let runtime = tokio::runtime::Runtime::new().expect("threads");
+    for work in (0..3).filter_map(|at| tasks::start(cluster.node(at), Task::Scrub)) {
+        runtime.spawn(work);
+    }
     let port = Port::of(cluster.node(0));
     let reports = || port.get::<Scrub>("/v1/scrub").nodes.into_iter().filter_map(|it| it.progress);
     eventually("a scrub reports it", || {
