@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft::ProgressState;
+use raft::{Progress, ProgressState};
 use stator_model::{NodeId, ReplicaId, planted};
 
 use super::Group;
@@ -133,8 +133,13 @@ impl Group {
     /// The rebuild that goes on, or begins now.
     fn next_rebuild(&self, may_begin: bool, fit: &[u64]) -> Option<Rebuild> {
         let (repairs, raft) = (&self.serving()?.repairs, &self.raft.raft);
-        let follows =
-            |id: &u64| raft.prs().get(*id).is_some_and(|it| it.state == ProgressState::Replicate);
+        let follows = |id: &u64| {
+            // In an idle group a member that has everything may stay in any state.
+            let keeps_up = |it: &Progress| {
+                it.state == ProgressState::Replicate || it.matched == raft.raft_log.last_index()
+            };
+            raft.prs().get(*id).is_some_and(keeps_up)
+        };
         let can_be_spared = |member: u64| {
             let others = fit.iter().copied().filter(|id| *id != member && follows(id));
             fit.contains(&member) && raft.prs().has_quorum(&others.chain([raft.id]).collect())

@@ -106,6 +106,9 @@ impl SweepLoop {
 
     /// Takes one step, unless the keyspace is behind: a write to it would hold up all others.
     fn clear(&self, parts: &mut Vec<Clearing>) -> stator_store::Result<()> {
+        // All replicas of such a tablet are about to leave it, and deletions would only lead to a compaction that reads the damage.
+        let damaged = self.engine.damaged_files();
+        parts.retain(|part| damaged.iter().all(|file| !file.may_hold(part.tablet())));
         if let Some(part) =
             parts.pop_if(|it| !self.engine.pressure(it.tablet().keyspace).should_skip())
         {
