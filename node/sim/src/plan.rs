@@ -316,12 +316,6 @@ impl Plan {
         Self { nodes, founders, ailing: Some(300 + seed % 5 * 300), ..plan }
     }
 
-    /// Likewise with thirty nodes, all of which take their steps.
-    pub fn wide_cluster(seed: u64) -> Self {
-        let plan = Self::ailing_cluster(seed);
-        Self { nodes: 30, founders: 30, formed: true, names: 4, steps: 40_000, ..plan }
-    }
-
     /// That of [`cluster`](Self::cluster) without transactions.
     pub fn plain_cluster(seed: u64) -> Self {
         let mut random = Random::new(!seed).fork();
