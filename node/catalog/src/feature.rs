@@ -61,6 +61,8 @@ impl FeatureLevel {
     pub const SCRUB: Self = Self(14);
     /// Partitions are balanced by bytes and load, a leader may be pinned, and balancing may be paused.
     pub const BALANCE: Self = Self(14);
+    /// In a large cluster, nodes greet each other in turns, and idle streams between them rest.
+    pub const QUIET: Self = Self(14);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(15);
 

@@ -29,7 +29,7 @@ mod to_compare;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stator_catalog::NodeState;
+use stator_catalog::{FeatureLevel, NodeState};
 use stator_model::{DescriptionVersion, Epoch, NodeId, PartitionId, TabletId, planted};
 
 use crate::apply::{Applied, ApplyTask};
@@ -177,6 +177,12 @@ impl Core {
         if received.has_begun_anew {
             self.replicas.contact_lost(from);
         }
+        if received.is_back_unaware {
+            self.replicas.contact_regained(from);
+        }
+        if message.start != 0 {
+            self.neighbours.reported(from, &message.silent);
+        }
         if received.has_other_room {
             self.picture.changed();
         }
@@ -245,6 +251,9 @@ impl Core {
         if self.replicas.catalog_group().is_some_and(Group::is_handing_over) {
             self.to_compare.add_all();
         }
+        let catalog = self.replicas.catalog();
+        let may_take_turns = catalog.is_some_and(|it| it.catalog().has_level(FeatureLevel::QUIET));
+        self.neighbours.follow(self.replicas.catalog_leader(), may_take_turns, now);
         for node in self.neighbours.fall_silent(now) {
             self.replicas.contact_lost(node);
         }

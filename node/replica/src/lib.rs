@@ -71,5 +71,5 @@ pub use message::{Envelope, PeerMessage};
 pub use proof::{ELECTION_TIMEOUT, LEASE, ProofResponder, TICK};
 pub use read::{prefetch, read, read_item};
 pub use snapshot::{PIECE_BYTES, PieceError, SnapshotInbox, SnapshotOrder};
-pub use start::{Forming, KEEP, REMEMBER, SLEEP_AFTER, Start, StartError};
+pub use start::{Forming, GREETED_AT_ONCE, KEEP, REMEMBER, SLEEP_AFTER, Start, StartError};
 pub use trim::{deleted, outdated, relieve, unshown};

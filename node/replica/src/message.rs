@@ -68,6 +68,9 @@ pub struct PeerMessage {
     /// To the leader of the catalog: what was split off these partitions has a leader.
     #[prost(message, repeated, tag = "12")]
     pub split: Vec<SplitDone>,
+    /// In a greeting from the leader of the catalog: these nodes send it nothing.
+    #[prost(uint64, repeated, tag = "13")]
+    pub silent: Vec<u64>,
 }
 
 /// "I lead what was split off this partition in this epoch."
@@ -416,9 +419,9 @@ impl PeerBatches {
         &mut envelope.message
     }
 
-    pub(crate) fn greet(&mut self, node: NodeId, start: u32, is_low: bool) {
-        let message = self.to(node, size_of::<u32>());
-        (message.start, message.is_low) = (start, is_low);
+    pub(crate) fn greet(&mut self, node: NodeId, start: u32, is_low: bool, silent: &[u64]) {
+        let message = self.to(node, size_of::<u32>() + size_of_val(silent));
+        (message.start, message.is_low, message.silent) = (start, is_low, silent.to_vec());
     }
 
     pub(crate) fn heartbeat(&mut self, node: NodeId, heartbeat: Heartbeat) {
@@ -538,6 +541,7 @@ mod tests {
             start: 3,
             wall: 300,
             is_low: true,
+            silent: Vec::new(),
             configured: vec![Configured { partition: 7, version: 3 }],
             filled: vec![Filled { partition: 7, index: Bytes::from_static(b"index") }],
             rebuild: vec![Rebuild { partition: 7, index: Bytes::from_static(b"index") }],

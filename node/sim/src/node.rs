@@ -169,6 +169,7 @@ impl Node {
             keep: plan.keep,
             remember: plan.remember,
             sleep_after: Duration::from_millis(plan.sleep_after),
+            greeted_at_once: plan.greeted_at_once,
             repair_after: plan.repair_after.map(Duration::from_millis),
             longest_entry: plan.longest_entry,
             limits: Limits { wait: Duration::from_millis(plan.behind.0), bytes: plan.behind.1 },

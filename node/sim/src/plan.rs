@@ -1,5 +1,7 @@
 //! What a run will be like: everything that is drawn from the seed before it begins.
 
+use std::num::NonZeroUsize;
+
 use stator_replica::{KEEP, LONGEST_ENTRY, REMEMBER};
 
 pub use self::archive::{ArchivePlan, Faults};
@@ -75,6 +77,8 @@ pub struct Plan {
     pub remember: usize,
     /// How long nothing happens in a group before it sleeps, in milliseconds.
     pub sleep_after: u64,
+    /// How many other nodes a node greets in a round.
+    pub greeted_at_once: NonZeroUsize,
     /// How long a node may be silent before others take its place, in milliseconds.
     pub repair_after: Option<u64>,
     /// Whether the wall clock jumps.
@@ -278,6 +282,7 @@ impl Plan {
             keep: KEEP,
             remember: Self::remembered(seed),
             sleep_after: 10_000,
+            greeted_at_once: stator_replica::GREETED_AT_ONCE,
             repair_after: None,
             clock_jumps: random.chance(1, 3),
             splits: random.chance(1, 2).then(|| random.within(30, 200)),
@@ -313,7 +318,24 @@ impl Plan {
         let plan = Self::cluster(seed);
         let nodes = if seed.is_multiple_of(2) { 5 } else { plan.nodes };
         let founders = if plan.founders == 1 { 1 } else { nodes };
-        Self { nodes, founders, ailing: Some(300 + seed % 5 * 300), ..plan }
+        // Some greet in turns, as the nodes of a large cluster do.
+        let greeted_at_once = if seed % 3 == 1 { NonZeroUsize::MIN } else { plan.greeted_at_once };
+        Self { nodes, founders, greeted_at_once, ailing: Some(300 + seed % 5 * 300), ..plan }
+    }
+
+    /// Likewise with thirty nodes, all of which take their steps.
+    pub fn wide_cluster(seed: u64) -> Self {
+        let (plan, greeted_at_once) =
+            (Self::ailing_cluster(seed), NonZeroUsize::MIN.saturating_add(3));
+        Self {
+            nodes: 30,
+            founders: 30,
+            formed: true,
+            names: 4,
+            steps: 40_000,
+            greeted_at_once,
+            ..plan
+        }
     }
 
     /// That of [`cluster`](Self::cluster) without transactions.

@@ -6,6 +6,7 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::error::Error;
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -101,6 +102,8 @@ pub struct Machine {
     pub remember: usize,
     /// How long nothing happens in a group before it sleeps.
     pub sleep_after: Duration,
+    /// How many other nodes it greets in a round.
+    pub greeted_at_once: NonZeroUsize,
     /// How long a node may be silent before others take its place.
     pub repair_after: Option<Duration>,
     /// Bytes of the longest entry that members of a group take.
@@ -256,6 +259,7 @@ impl Process {
             keep,
             remember,
             sleep_after,
+            greeted_at_once: machine.greeted_at_once,
             repair_after,
             longest_entry,
             changes: CHANGES,

@@ -21,6 +21,8 @@ use crate::event::Now;
 const NEAR: i64 = 500;
 /// What was received longer ago counts no more: the node may be gone, and clocks drift apart.
 const MEMORY: Duration = Duration::from_secs(600);
+/// So many clocks of other nodes count, at most: the middle is found for every batch of writes.
+const COMPARED: usize = 16;
 
 /// What the clocks of other nodes show. See the module.
 #[derive(Debug, Default)]
@@ -64,7 +66,7 @@ impl Clocks {
         }
         let own = lead(now.wall, now.running);
         let is_fresh = |(_, at): &&(i64, Duration)| now.running < *at + MEMORY;
-        let others = self.received.values().filter(is_fresh).map(|(lead, _)| *lead);
+        let others = self.received.values().filter(is_fresh).take(COMPARED).map(|(lead, _)| *lead);
         let mut leads: Vec<i64> = others.chain([own]).collect();
         leads.sort_unstable();
         let middle = leads.get((leads.len() - 1) / 2).copied().unwrap_or(own);

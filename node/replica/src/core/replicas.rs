@@ -287,6 +287,11 @@ impl LocalReplicas {
         self.all.values_mut().for_each(|replica| replica.group.contact_lost(node));
     }
 
+    /// A node that was silent is back.
+    pub(super) fn contact_regained(&mut self, node: NodeId) {
+        self.all.values_mut().for_each(|replica| replica.group.contact_regained(node));
+    }
+
     /// Has another replica lead, if this node's does.
     pub(super) fn transfer(&mut self, partition: PartitionId, to: NodeId) {
         let now = self.ticked;

@@ -5,6 +5,7 @@
 //! and the node refuses to start instead of serving less than it acknowledged.
 
 use std::collections::{BTreeSet, HashSet};
+use std::num::NonZeroUsize;
 use std::ops::Bound;
 use std::time::Duration;
 
@@ -52,6 +53,8 @@ pub const KEEP: u64 = 64 << 20;
 /// The default of [`remember`](Start::remember).
 pub const REMEMBER: usize = 16 << 20;
 
+/// The default of [`greeted_at_once`](Start::greeted_at_once).
+pub const GREETED_AT_ONCE: NonZeroUsize = NonZeroUsize::new(16).unwrap();
 /// The default of [`sleep_after`](Start::sleep_after).
 pub const SLEEP_AFTER: Duration = Duration::from_secs(10);
 
@@ -76,6 +79,8 @@ pub struct Start<'a> {
     pub remember: usize,
     /// How long nothing happens in a group of several members before it sleeps.
     pub sleep_after: Duration,
+    /// How many other nodes are greeted in a round. If there are more, they take turns.
+    pub greeted_at_once: NonZeroUsize,
     /// How long the leader of the catalog may get nothing from a node before others take its place; `None`: for ever.
     pub repair_after: Option<Duration>,
     /// Bytes of the longest entry that members of a group take. All nodes have the same.
@@ -181,7 +186,7 @@ impl Core {
             output: Output { drop: unused, ..Output::default() },
             picture: Picture::new(),
             to_compare: ToCompare::all(),
-            neighbours: Neighbours::new(recovered.start),
+            neighbours: Neighbours::new(forming.node, recovered.start, start.greeted_at_once),
             placement: Placement::new(forming.node, repair_after, now),
             clocks: Clocks::default(),
             tablets: Tablets::default(),

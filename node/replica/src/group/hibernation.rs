@@ -77,6 +77,13 @@ impl Group {
         }
     }
 
+    /// A node that was silent is back: wakes the replica if another member is there, which may sleep and lack entries.
+    pub(crate) fn contact_regained(&mut self, node: NodeId) {
+        if self.nodes.member_on(node).is_some() {
+            self.wake();
+        }
+    }
+
     /// A tick of a sleeper. Returns whether it sleeps on.
     pub(super) fn sleeps_on(&mut self) -> bool {
         self.sleep.ticks = self.sleep.ticks.saturating_add(1);

@@ -241,6 +241,7 @@ fn any_message() -> impl Strategy<Value = PeerMessage> {
         start,
         wall: u64::MAX,
         is_low: true,
+        silent: vec![0, 1, u64::MAX],
     })
 }
 

@@ -15,8 +15,9 @@ use stator_model::{
 use stator_operation::{ItemCommand, ItemWork, Operation, Request, ServiceInfo};
 use stator_replica::{
     Answer, Applier, ApplyTask, CatalogAnswer, CatalogRequest, ChangeLimits, Clearing, Core, Event,
-    Forming, KEEP, LONGEST_ENTRY, LogTask, Now, Output, Pace, Prefetched, Published, REMEMBER,
-    ReplicaHandle, Round, SLEEP_AFTER, Start, WriteRequest, prefetch, read, read_item,
+    Forming, GREETED_AT_ONCE, KEEP, LONGEST_ENTRY, LogTask, Now, Output, Pace, Prefetched,
+    Published, REMEMBER, ReplicaHandle, Round, SLEEP_AFTER, Start, WriteRequest, prefetch, read,
+    read_item,
 };
 use stator_store::state::PartitionState;
 use stator_store::{Engine, MemoryEngine, keys};
@@ -328,6 +329,7 @@ pub(crate) fn start(
         keep: KEEP,
         remember: REMEMBER,
         sleep_after: SLEEP_AFTER,
+        greeted_at_once: GREETED_AT_ONCE,
         repair_after: None,
         longest_entry: LONGEST_ENTRY,
         changes: ChangeLimits::default(),

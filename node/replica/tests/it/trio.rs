@@ -100,6 +100,7 @@ impl Member {
             keep,
             remember: stator_replica::REMEMBER,
             sleep_after,
+            greeted_at_once: stator_replica::GREETED_AT_ONCE,
             longest_entry: LONGEST_ENTRY,
             changes: ChangeLimits::default(),
             repair_after,

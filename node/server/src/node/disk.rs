@@ -10,7 +10,7 @@ use stator_catalog::NewNode;
 use stator_log::{Log, NullDir, RealDir, Recovered};
 use stator_model::{NodeId, ReplicaId};
 use stator_replica::{
-    ChangeLimits, Core, Forming, KEEP, LONGEST_ENTRY, REMEMBER, SLEEP_AFTER, Start,
+    ChangeLimits, Core, Forming, GREETED_AT_ONCE, KEEP, LONGEST_ENTRY, REMEMBER, SLEEP_AFTER, Start,
 };
 use stator_store::{Engine, FjallEngine, MemoryEngine};
 
@@ -181,6 +181,7 @@ impl Disk {
             keep: KEEP,
             remember: REMEMBER,
             sleep_after: SLEEP_AFTER,
+            greeted_at_once: GREETED_AT_ONCE,
             repair_after: repair.after,
             longest_entry: LONGEST_ENTRY,
             changes,

@@ -5,21 +5,26 @@ use stator_sim::{Plan, replay};
 use crate::number;
 use crate::seeds::run_all;
 
-/// Seeds of every day.
-const SEEDS: u64 = 125;
-
 #[test]
 fn ailing_clusters_find_nothing() {
+    campaign("ailing", 125 * number("STATOR_CASES").unwrap_or(1).max(1), Plan::ailing_cluster);
+}
+
+#[test]
+#[ignore = "takes minutes: `make accept` runs it"]
+fn wide_clusters_find_nothing() {
+    campaign("wide", (number("STATOR_CASES").unwrap_or(1) / 4).max(2), Plan::wide_cluster);
+}
+
+fn campaign(kind: &str, seeds: u64, plan: fn(u64) -> Plan) {
     if let Some(seed) = number("STATOR_SEED") {
-        let (summary, trace) =
-            replay(&Plan::ailing_cluster(seed)).unwrap_or_else(|failure| panic!("{failure}"));
+        let (summary, trace) = replay(&plan(seed)).unwrap_or_else(|failure| panic!("{failure}"));
         return println!("{}\n{summary:#?}", trace.join("\n"));
     }
-    let seeds = SEEDS * number("STATOR_CASES").unwrap_or(1).max(1);
-    let total = run_all(seeds, Plan::ailing_cluster);
+    let total = run_all(seeds, plan);
     let (answered, damaged, weighed) = (total.answered, total.damaged, total.weighed);
     println!(
-        "evidence: simulated ailing clusters seeds={seeds} answered={answered} damaged={damaged} weighed={weighed} violations=0"
+        "evidence: simulated {kind} clusters seeds={seeds} answered={answered} damaged={damaged} weighed={weighed} violations=0"
     );
     assert!(answered > seeds && damaged > seeds && weighed > seeds / 4, "{total:#?}");
 }
