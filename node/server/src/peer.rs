@@ -15,10 +15,11 @@
 //! crash.
 //!
 //! To be read in this order: `options`, `lane` and `inbound` (what the rest of the node sees), `targets` (which addresses are dialled), `dial`
-//! and `accept` (the two ends of a stream), `stream`, `tls`, `hello` and `frame` (what a stream carries), `registry`, `queue` and `troubles`
+//! and `accept` (the two ends of a stream), `beats`, `stream`, `tls`, `hello` and `frame` (what a stream carries), `registry`, `queue` and `troubles`
 //! (what is kept of other nodes).
 
 mod accept;
+mod beats;
 mod dial;
 mod frame;
 mod hello;

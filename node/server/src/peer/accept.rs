@@ -4,13 +4,13 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::BytesMut;
-use tokio::io::{AsyncWrite, AsyncWriteExt, BufReader};
+use tokio::io::BufReader;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::frame::{BEAT_TIME, Broken, Sequence, read_head, read_message};
+use super::beats::Beats;
+use super::frame::{Broken, Sequence, read_message};
 use super::hello::{self, Hello};
 use super::stream::Stream;
 use super::{Lane, Shared};
@@ -100,25 +100,28 @@ async fn receive(
     let (reader, writer) = tokio::io::split(stream.bytes);
     // Heads are a few bytes each.
     let mut reader = BufReader::new(reader);
+    let beats = Beats::new();
     let receiving = async {
         loop {
-            receive_one(shared, &mut reader, &mut incoming, theirs).await?;
+            receive_one(shared, &beats, &mut reader, &mut incoming, theirs).await?;
         }
     };
     tokio::select! {
         ended = receiving => ended,
-        ended = beat(writer, outgoing) => ended,
+        ended = beats.beat(writer, outgoing) => ended,
     }
 }
 
 async fn receive_one(
     shared: &Shared,
+    beats: &Beats,
     reader: &mut (impl tokio::io::AsyncRead + Unpin),
     incoming: &mut Sequence,
     theirs: &Hello,
 ) -> Result<(), Broken> {
     let lane: Lane = theirs.lane;
-    let head = read_head(reader, incoming, shared.limits.lanes.of(lane).message_bytes).await?;
+    let head =
+        beats.next_head(reader, incoming, shared.limits.lanes.of(lane).message_bytes).await?;
     // Room first: if no messages are taken, none are read, and the sender's queue fills up.
     let intake = shared.intakes.of(lane);
     let room = intake.room(head.length()).await;
@@ -126,16 +129,5 @@ async fn receive_one(
     match intake.hand_on((theirs.node, theirs.start), bytes, room).await {
         true => Ok(()),
         false => Err(Broken::Closed),
-    }
-}
-
-async fn beat(mut writer: impl AsyncWrite + Unpin, mut sequence: Sequence) -> Result<(), Broken> {
-    let mut out = BytesMut::new();
-    loop {
-        tokio::time::sleep(BEAT_TIME).await;
-        out.clear();
-        sequence.beat(&mut out);
-        writer.write_all(&out).await?;
-        writer.flush().await?;
     }
 }

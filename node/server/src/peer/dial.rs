@@ -1,20 +1,20 @@
 //! A link: the streams that this node dials to one address, one for each lane.
 //!
 //! The control stream leads. It finds out which node is there; once it stands, the others are dialled,
-//! each by itself and again when it ends. When it ends, all end, and the node is down.
+//! each by itself and again when it ends. When it ends, or any falls silent, all end, and the node is down.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use bytes::BytesMut;
-use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
+use stator_catalog::FeatureLevel;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::frame::{BEAT_TIME, Broken, Sequence, read_head};
+use super::beats::Beats;
+use super::frame::{Broken, Sequence};
 use super::hello::{self, Hello, Refusal};
 use super::queue::Queue;
 use super::registry::Linked;
@@ -161,7 +161,7 @@ async fn link(shared: &Arc<Shared>, address: SocketAddr) -> Result<Error, Error>
                     raft.notify_one()
                 }
             };
-            keep_lane(&shared, address, lane, &theirs, queues.of(lane), opened).await;
+            keep_lane(&shared, address, lane, &theirs, queues.of(lane), opened).await
         });
     }
     let announce = async {
@@ -174,8 +174,7 @@ async fn link(shared: &Arc<Shared>, address: SocketAddr) -> Result<Error, Error>
         Err(broken) = pump(stream, &mine, &theirs, queues.of(Lane::Control)) => broken.into(),
         _ = kicked => Error::Restarted,
         () = announce => Error::Restarted,
-        // A lane says that the node is not the one that it was.
-        Some(_) = others.join_next() => Error::OtherNode,
+        Some(ended) = others.join_next() => ended.unwrap_or(Error::OtherNode),
     };
     drop(others);
     up.down().await;
@@ -221,7 +220,7 @@ impl Drop for Up<'_> {
     }
 }
 
-/// Keeps the stream of one lane; returns when another node answers.
+/// Keeps the stream of one lane; returns when another node answers, or none. The control stream may rest, and not notice.
 async fn keep_lane(
     shared: &Shared,
     address: SocketAddr,
@@ -229,19 +228,25 @@ async fn keep_lane(
     node: &Hello,
     queue: &Queue,
     opened: impl Fn(),
-) {
+) -> Error {
     let mut pause = Pause::new(&shared.limits);
     loop {
         match dial(shared, address, lane).await {
-            Ok((_, _, theirs)) if (theirs.node, theirs.start) != (node.node, node.start) => return,
+            Ok((_, _, theirs)) if (theirs.node, theirs.start) != (node.node, node.start) => {
+                return Error::OtherNode;
+            }
             Ok((stream, mine, theirs)) => {
                 pause = Pause::new(&shared.limits);
                 queue.open();
                 opened();
                 let ended = pump(stream, &mine, &theirs, queue).await;
                 queue.close();
-                if let Err(broken) = ended {
-                    tracing::debug!(node = %node.node, %lane, error = %broken, "a stream has ended");
+                match ended {
+                    Err(silent @ Broken::Silent(_)) => return silent.into(),
+                    Err(broken) => {
+                        tracing::debug!(node = %node.node, %lane, error = %broken, "a stream has ended");
+                    }
+                    Ok(()) => {}
                 }
             }
             Err(error) => {
@@ -277,32 +282,9 @@ async fn pump(stream: Stream, mine: &Hello, theirs: &Hello, queue: &Queue) -> Re
     let outgoing = Sequence::new(&mine.draw, &theirs.draw, lane);
     let incoming = Sequence::new(&theirs.draw, &mine.draw, lane);
     let (reader, writer) = tokio::io::split(stream.bytes);
+    let (beats, may_rest) = (Beats::new(), theirs.features.max() >= FeatureLevel::QUIET);
     tokio::select! {
-        ended = write(writer, outgoing, queue) => ended,
-        ended = watch(reader, incoming) => ended,
+        ended = beats.send(writer, outgoing, queue, may_rest) => ended,
+        ended = beats.watch(reader, incoming) => ended,
     }
-}
-
-async fn write(
-    mut writer: impl AsyncWrite + Unpin,
-    mut sequence: Sequence,
-    queue: &Queue,
-) -> Result<(), Broken> {
-    let (mut batch, mut out) = (Vec::new(), BytesMut::new());
-    loop {
-        // Taking from the queue loses nothing when the beat comes first: it ends with the taking.
-        if timeout(BEAT_TIME, queue.next(&mut batch)).await.is_err() {
-            sequence.beat(&mut out);
-        }
-        batch.drain(..).for_each(|message| sequence.seal(&message, &mut out));
-        writer.write_all(&out).await?;
-        writer.flush().await?;
-        out = BytesMut::new();
-    }
-}
-
-/// Nothing but beats comes back; without them the other end counts as down.
-async fn watch(mut reader: impl AsyncRead + Unpin, mut sequence: Sequence) -> Result<(), Broken> {
-    read_head(&mut reader, &mut sequence, 0).await?;
-    Err(Broken::Unasked)
 }

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! length     4 bytes, big endian: of the message
-//! kind       1 byte: 1 a message, 2 a beat, which has none
+//! kind       1 byte: 1 a message; 2 a beat and 3 a rest, which have none
 //! checksum   4 bytes: CRC-32C over what both ends drew for this connection, lane and direction, over the
 //!            number of the frame on it, and over length, kind and message
 //! message
@@ -10,7 +10,7 @@
 //!
 //! Number and draws are not sent. So a frame of an old connection, a frame that comes twice and one of the
 //! other direction are as wrong as one with a flipped bit. Beats say that the other end lives, also while
-//! one end is too busy to read.
+//! one end is too busy to read. A rest is a beat that slows those of both ends, up to the next message (ADR 36).
 
 use std::io;
 use std::time::Duration;
@@ -23,23 +23,42 @@ use tokio::time::timeout;
 const HEAD: usize = 9;
 const MESSAGE: u8 = 1;
 const BEAT: u8 = 2;
+const REST: u8 = 3;
 /// Room that a message gets before its bytes come: a length alone costs the reader no more.
 const FIRST_ROOM: usize = 64 * 1024;
 
-/// How often each end says that it lives.
-pub(super) const BEAT_TIME: Duration = Duration::from_secs(1);
-/// After this long without a frame the other end counts as down.
-pub(super) const SILENCE: Duration = Duration::from_secs(5);
 /// How long a message may take once it has begun.
 const MESSAGE_TIME: Duration = Duration::from_secs(20);
+
+/// How often each end of a stream says that it lives.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Rhythm {
+    Awake,
+    Resting,
+}
+
+impl Rhythm {
+    /// The time between two beats.
+    pub(super) const fn pause(self) -> Duration {
+        Duration::from_secs(match self {
+            Self::Awake => 1,
+            Self::Resting => 60,
+        })
+    }
+
+    /// After this long without a frame the other end counts as down.
+    pub(super) const fn silence(self) -> Duration {
+        self.pause().saturating_add(Duration::from_secs(4))
+    }
+}
 
 /// A stream that must be closed, and why.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Broken {
     #[error("it was closed by the other end")]
     Closed,
-    #[error("nothing came for {} s", SILENCE.as_secs())]
-    Silent,
+    #[error("nothing came for {} s", .0.silence().as_secs())]
+    Silent(Rhythm),
     #[error("a message did not end within {} s", MESSAGE_TIME.as_secs())]
     Slow,
     #[error("a frame has the unknown kind {0}")]
@@ -87,6 +106,11 @@ impl Sequence {
         self.frame(BEAT, &[], out);
     }
 
+    /// Appends a rest.
+    pub(super) fn rest(&mut self, out: &mut BytesMut) {
+        self.frame(REST, &[], out);
+    }
+
     fn frame(&mut self, kind: u8, message: &[u8], out: &mut BytesMut) {
         let length = u32::try_from(message.len()).expect("queues take no message of 4 GB");
         out.reserve(HEAD + message.len());
@@ -112,32 +136,35 @@ impl Head {
     }
 }
 
-/// Waits for the head of the next message; beats in front of it are read and forgotten.
-pub(super) async fn read_head(
+/// The beginning of a frame.
+pub(super) enum Frame {
+    /// Its message follows.
+    Message(Head),
+    Beat,
+    Rest,
+}
+
+/// Waits for the next frame, for as long as it takes. Its message has at most so many bytes.
+pub(super) async fn read_frame(
     stream: &mut (impl AsyncRead + Unpin),
     sequence: &mut Sequence,
     most: usize,
-) -> Result<Head, Broken> {
-    loop {
-        let head = timeout(SILENCE, read_any_head(stream)).await.map_err(|_| Broken::Silent)??;
-        match head.kind {
-            MESSAGE if head.length() > most => {
-                return Err(Broken::TooLong { length: head.length(), most });
-            }
-            MESSAGE => return Ok(head),
-            BEAT if head.length > 0 => {
-                return Err(Broken::TooLong { length: head.length(), most: 0 });
-            }
-            BEAT if sequence.checksum(0, BEAT, &[]) != head.checksum => {
-                return Err(Broken::Checksum);
-            }
-            BEAT => {}
-            kind => return Err(Broken::Kind(kind)),
+) -> Result<Frame, Broken> {
+    let head = read_head(stream).await?;
+    match head.kind {
+        MESSAGE if head.length() > most => Err(Broken::TooLong { length: head.length(), most }),
+        MESSAGE => Ok(Frame::Message(head)),
+        BEAT | REST if head.length > 0 => Err(Broken::TooLong { length: head.length(), most: 0 }),
+        BEAT | REST if sequence.checksum(0, head.kind, &[]) != head.checksum => {
+            Err(Broken::Checksum)
         }
+        BEAT => Ok(Frame::Beat),
+        REST => Ok(Frame::Rest),
+        kind => Err(Broken::Kind(kind)),
     }
 }
 
-async fn read_any_head(stream: &mut (impl AsyncRead + Unpin)) -> Result<Head, Broken> {
+async fn read_head(stream: &mut (impl AsyncRead + Unpin)) -> Result<Head, Broken> {
     let length = stream.read_u32().await.map_err(ended)?;
     let kind = stream.read_u8().await.map_err(ended)?;
     let checksum = stream.read_u32().await.map_err(ended)?;
@@ -177,7 +204,7 @@ mod tests {
     use bytes::{Bytes, BytesMut};
     use proptest::prelude::*;
 
-    use super::{Broken, Sequence, read_head, read_message};
+    use super::{Broken, Frame, Sequence, read_frame, read_message};
 
     const MOST: usize = 1_000;
 
@@ -191,8 +218,9 @@ mod tests {
         runtime.block_on(async {
             let mut messages = Vec::new();
             loop {
-                let head = match read_head(&mut bytes, &mut sequence, MOST).await {
-                    Ok(head) => head,
+                let head = match read_frame(&mut bytes, &mut sequence, MOST).await {
+                    Ok(Frame::Message(head)) => head,
+                    Ok(Frame::Beat | Frame::Rest) => continue,
                     Err(broken) => return (messages, broken),
                 };
                 match read_message(&mut bytes, &mut sequence, &head).await {
