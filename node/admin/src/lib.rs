@@ -42,3 +42,6 @@ pub use spec::{
     ScalingMode, TableClass, TableSpec, Tag, seconds, seconds_or_days,
 };
 pub use validate::{DeclaredTable, MOST_MIN_PARTITIONS, Violation};
+
+/// The exit code of a node that cannot run because its files are damaged: `EX_DATAERR` of sysexits.
+pub const EXIT_DAMAGED: u8 = 65;

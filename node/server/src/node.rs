@@ -12,6 +12,7 @@ mod ask;
 mod background;
 mod busy;
 mod call_message;
+mod damage;
 pub mod data_dir;
 mod disk;
 mod encryption;
@@ -64,6 +65,7 @@ use crate::metrics::{
 use crate::regions::Dialler;
 use crate::{clock, peer, random};
 
+pub(crate) use self::damage::is_damage;
 pub(crate) use self::environment::PARTITIONS;
 pub(crate) use self::own_store::OwnStore;
 pub(crate) use self::stopped::Stopped;

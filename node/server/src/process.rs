@@ -101,8 +101,9 @@ impl StartError {
         Self::Bind { option, address, source }
     }
 
-    const fn exit_code(&self) -> u8 {
+    fn exit_code(&self) -> u8 {
         match self {
+            Self::Node(error) if node::is_damage(error) => stator_admin::EXIT_DAMAGED,
             Self::Exposed { .. } => EXIT_USAGE,
             Self::Bind { .. }
             | Self::Threads(_)

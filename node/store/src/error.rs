@@ -4,6 +4,7 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use fjall::LsmError;
 use stator_model::TabletId;
 
 use crate::record::Malformed;
@@ -161,6 +162,29 @@ impl Error {
             | Self::Io { .. }
             | Self::Open { .. }
             | Self::Engine(_)
+            | Self::Undecryptable { .. }
+            | Self::IndexEntry
+            | Self::Unsorted { .. }
+            | Self::NoSuchTablet { .. } => false,
+        }
+    }
+
+    /// Whether files do not hold what was written. A missing key is no damage, nor is a format that is not known.
+    pub const fn is_damage(&self) -> bool {
+        match self {
+            Self::Damage { .. } | Self::Unreadable { .. } => true,
+            Self::Open { source, .. } => !matches!(
+                source.0,
+                fjall::Error::InvalidVersion(_)
+                    | fjall::Error::Storage(LsmError::InvalidVersion(_))
+            ),
+            Self::Locked { .. }
+            | Self::ReadOnly { .. }
+            | Self::NewerVersion { .. }
+            | Self::Record(_)
+            | Self::Io { .. }
+            | Self::Engine(_)
+            | Self::Poisoned { .. }
             | Self::Undecryptable { .. }
             | Self::IndexEntry
             | Self::Unsorted { .. }

@@ -129,10 +129,10 @@ pub(super) struct Parts {
 }
 
 /// Says why, and ends the process: see the module.
-pub(super) fn fail_stop(what: &'static str, error: &dyn Error) -> ! {
+pub(super) fn fail_stop(what: &'static str, error: &(dyn Error + 'static)) -> ! {
     let causes = describe(error);
     tracing::error!(causes, "{what}; the process ends, what was acknowledged is safe");
-    std::process::exit(1)
+    std::process::exit(if super::is_damage(error) { stator_admin::EXIT_DAMAGED.into() } else { 1 })
 }
 
 /// What was read of a partition; `None` if it could not be read, which is logged as `what`. Ends the process where going on
