@@ -388,21 +388,24 @@ impl Cluster {
         self.members.get(at).expect("the cluster has this member").site.data()
     }
 
-    /// Starts these members at the same time: all of them must end before they let a client in.
+    /// Starts these members at the same time: all of them must end before they let a client in. Returns their exit codes.
     ///
     /// # Panics
     /// If one runs, serves, or ends with success.
-    pub async fn refused_starts(&mut self, which: &[usize]) {
-        let mut starting = Vec::new();
+    pub async fn refused_starts(&mut self, which: &[usize]) -> Vec<Option<i32>> {
+        let (mut starting, mut codes) = (Vec::new(), Vec::new());
         for at in which {
             let before = self.member(*at).site.log().len();
             starting.push((*at, before, self.launch(*at)));
         }
         for (at, before, starting) in starting {
-            assert!(!starting.ended().await.success(), "node {at} ended with success");
+            let status = starting.ended().await;
+            assert!(!status.success(), "node {at} ended with success");
+            codes.push(status.code());
             let said = self.member(at).site.log().split_off(before);
             assert!(!said.contains(" serving "), "node {at} served:\n{said}");
         }
+        codes
     }
 
     /// The value of a metric at a member. Its labels are a part of its name.

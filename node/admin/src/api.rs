@@ -45,7 +45,7 @@ pub use backup::{
 pub use balance::{Balance, NodeBurden, PlannedMove};
 pub use check::{CheckArchive, CheckPosition, Checked, Promise};
 pub use command::{
-    Cancel, Command, Lead, Move, Prefer, RaiseLevel, Remove, SetState, Split, Unpin,
+    Cancel, Command, Lead, Move, Prefer, RaiseLevel, Remove, Replace, SetState, Split, Unpin,
 };
 pub use contents::{
     ArchivedState, ArchivedTable, Clusters, Contents, Instants, Inventory, InventoryTable,

@@ -380,7 +380,10 @@ impl Catalog {
     }
 
     /// Whether there may be what needs this level, if it is wanted.
-    fn check_level(&self, is_wanted: bool, needed: FeatureLevel) -> Result<(), Refusal> {
+    ///
+    /// # Errors
+    /// If there may not.
+    pub fn check_level(&self, is_wanted: bool, needed: FeatureLevel) -> Result<(), Refusal> {
         let level = self.meta().ok_or(Refusal::NotFormed)?.level;
         if is_wanted && level < needed {
             return Err(Refusal::LevelTooLow { level, needed });

@@ -1,9 +1,10 @@
 //! What the catalog is asked to do with nodes, and what it answers.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stator_model::{NodeId, StartNumber};
+use stator_model::{NodeId, PartitionId, StartNumber};
 
 use crate::{Addresses, FeatureLevel, FeatureRange, Generation, NodeDescription, NodeState};
 
@@ -22,6 +23,15 @@ pub enum NodeCommand {
         generation: Generation,
         /// Its state from now on.
         state: NodeState,
+    },
+    /// Declare a node lost, but only if nothing is lost with it, and no other node is being replaced.
+    Replace {
+        /// The node.
+        node: NodeId,
+        /// The generation of its record that this was decided from.
+        generation: Generation,
+        /// The replicas that other nodes have just reported as whole, those of the catalog included.
+        healthy: BTreeSet<(NodeId, PartitionId)>,
     },
     /// A node sent nothing for so long that others are to take its place, until it is back.
     Away {
@@ -182,6 +192,20 @@ pub enum NodeRefusal {
     Votes {
         /// The node.
         node: NodeId,
+    },
+    /// One node is replaced at a time.
+    #[error("the replicas of {node} are still being rebuilt")]
+    Replacing {
+        /// The node that is lost already.
+        node: NodeId,
+    },
+    /// The group needs the replica of the node that is to be replaced.
+    #[error("{partition} has no healthy majority without {node}")]
+    Needed {
+        /// The node.
+        node: NodeId,
+        /// A partition, or the catalog.
+        partition: PartitionId,
     },
     /// Another caller raised the level: look again and decide again.
     #[error("the cluster is at feature level {current}, not {given}")]

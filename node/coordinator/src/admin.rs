@@ -14,7 +14,7 @@ use stator_operation::Operation;
 use stator_protocol::ApiError;
 use stator_replica::Event;
 
-use self::catalog::{PartitionCommand, is_so, to_catalog};
+use self::catalog::{IndirectCommand, is_so, to_catalog};
 use crate::base::catalog::leads_catalog;
 use crate::base::orders::{self, decided, not_leader, unavailable, unknown};
 use crate::base::remote::misunderstood;
@@ -30,6 +30,7 @@ pub mod deleted_tables;
 mod first_items;
 mod order;
 pub mod regions;
+mod replace;
 mod restore_archived;
 mod split;
 pub mod stores;
@@ -141,8 +142,12 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
         Order::DeleteAccessKey(id) => access_key::delete(id),
         Order::Command(command) => match to_catalog(*command) {
             Ok(command) => Ok(command),
-            Err(PartitionCommand::Lead(lead)) => return hand_over(here, lead, deadline).await,
-            Err(PartitionCommand::Split(split)) => return split::in_half(here, split).await,
+            Err(IndirectCommand::Replace(_)) if !leads_catalog(here, deadline).await => {
+                return not_leader(here, None);
+            }
+            Err(IndirectCommand::Replace(replace)) => replace::command(here, replace).await,
+            Err(IndirectCommand::Lead(lead)) => return hand_over(here, lead, deadline).await,
+            Err(IndirectCommand::Split(split)) => return split::in_half(here, split).await,
         },
     };
     let is_so = |catalog: &Catalog| match order {

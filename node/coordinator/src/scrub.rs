@@ -15,6 +15,7 @@ use stator_model::PartitionId;
 use stator_store::TableFile;
 
 use self::compare::Outcome;
+pub(crate) use self::question::healthy_replicas;
 pub use self::question::{answer, begin, progress};
 use crate::{Environment, Task, agreed};
 

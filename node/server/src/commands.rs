@@ -25,8 +25,8 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 use stator_admin::api::{
-    Cancel, Command, Id, Lead, Move, Node, NodeState, Partition, Prefer, RaiseLevel, Remove, Reset,
-    SetState, Split, Unpin,
+    Cancel, Command, Id, Lead, Move, Node, NodeState, Partition, Prefer, RaiseLevel, Remove,
+    Replace, Reset, SetState, Split, Unpin,
 };
 use stator_admin_client::{Client, Error as RequestError};
 use stator_model::PartitionId;
@@ -144,6 +144,12 @@ impl AdminCli {
                 self.done(|| format!("{} is ACTIVE and gets replicas again", node.name));
             }
             AdminCommand::Lost { node, yes } => return self.lost(node, *yes).await,
+            AdminCommand::Replace { node } => {
+                let node = self.node(node).await?;
+                let (id, generation) = (node.id, node.generation);
+                self.client.command(Command::Replace(Replace { node: id, generation })).await?;
+                self.done(|| format!("{} ({id}) is LOST; start it on an empty disk", node.name));
+            }
             AdminCommand::Remove { node } => {
                 let node = self.node(node).await?;
                 let (id, generation) = (node.id, node.generation);

@@ -152,6 +152,7 @@ pub(super) const fn describe(command: Command) -> &'static str {
         Command::SetState(SetState { state: NodeState::Lost, .. }) => {
             "is lost with its disk: its replicas are rebuilt on others"
         }
+        Command::Replace(_) => "is damaged: its replicas are rebuilt from others",
         Command::SetState(_) => "is drained: its replicas move to other nodes",
         Command::Remove(_) => "has left, and is forgotten",
         Command::Move(_)

@@ -1,6 +1,6 @@
 //! The disk of one node is replaced by an empty one, or becomes full: the other nodes continue, and nothing is lost.
 
-use std::fs;
+use std::fs::{self, File};
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use stator_e2e::cluster::Cluster;
 use stator_e2e::disk::Disk;
 use stator_e2e::random::{Random, seed};
 use stator_e2e::run::is_root;
-use stator_e2e::wait::eventually;
+use stator_e2e::wait::{eventually, until_ok};
 
 use super::NODES;
 use super::load::Load;
@@ -66,6 +66,30 @@ async fn each_disk_is_replaced_by_an_empty_one_and_every_acknowledged_write_is_t
     let figures = load.end_and_compare(&cluster).await;
     cluster.assert_sound();
     figures.report("cluster-disks-replaced", seed, u64::from(NODES));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_with_a_damaged_log_says_so_and_is_replaced_alone() {
+    let mut cluster = Cluster::start(NODES).await;
+    let load = Load::start(&cluster, &mut Random::new(seed())).await;
+    load.watch().until_acknowledged(200).await;
+    cluster.kill(0).await;
+    for file in fs::read_dir(cluster.data(0).join("log")).unwrap() {
+        File::options().write(true).open(file.unwrap().path()).unwrap().set_len(40).unwrap();
+    }
+    assert_eq!(cluster.refused_starts(&[0]).await, [Some(65)]);
+
+    until_ok(REPAIR_LIMIT, async || cluster.try_admin(2, "replace node-0").await).await;
+    let refusal = cluster.try_admin(2, "replace node-1").await.unwrap_err();
+    assert!(
+        refusal.contains("node-0") && refusal.contains("one node is replaced at a time"),
+        "{refusal}"
+    );
+    fs::remove_dir_all(cluster.data(0)).unwrap();
+    cluster.start_again(0).await;
+    until_repaired(&cluster, 1, REPAIR_LIMIT).await;
+    load.end_and_compare(&cluster).await;
+    cluster.assert_sound();
 }
 
 /// Moves the files of a node to a small disk of their own.

@@ -12,6 +12,9 @@ use super::{Id, NodeState, Throughput};
 pub enum Command {
     /// Put a node into another state: drain it, take that back, or declare it lost.
     SetState(SetState),
+    /// Declare a node lost, but only if each of its groups has a healthy majority elsewhere, and no other node is being replaced. It needs
+    /// feature level 14.
+    Replace(Replace),
     /// Forget a node that is drained or lost and holds nothing.
     Remove(Remove),
     /// Move a replica of a partition from one node to another.
@@ -46,6 +49,17 @@ pub struct SetState {
     pub generation: u64,
     /// Its state from now on.
     pub state: NodeState,
+}
+
+/// See [`Command::Replace`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Replace {
+    /// The node.
+    pub node: Id<NodeId>,
+    /// Its generation.
+    pub generation: u64,
 }
 
 /// See [`Command::Remove`].

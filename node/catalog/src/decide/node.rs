@@ -1,8 +1,9 @@
 //! Decisions about nodes and the feature level.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use stator_model::{NodeId, ReplicaId, UnixMillis};
+use stator_model::{NodeId, PartitionId, ReplicaId, UnixMillis};
 
 use crate::founding::describe;
 use crate::{
@@ -28,6 +29,9 @@ impl Catalog {
             NodeCommand::SetState { node, generation, state } => {
                 self.set_state(meta, *node, *generation, *state)
             }
+            NodeCommand::Replace { node, generation, healthy } => self
+                .set_state(meta, *node, *generation, NodeState::Lost)
+                .and_then(|decision| self.check_replace(*node, healthy).map(|()| decision)),
             NodeCommand::Away { node, generation, silence } => {
                 let silence = u64::try_from(silence.as_millis()).unwrap_or(u64::MAX);
                 let since = UnixMillis(now.0.saturating_sub(silence));
@@ -121,6 +125,31 @@ impl Catalog {
                 Ok(self.with_votes(NodeDescription { state, away, ..known }))
             }
         }
+    }
+
+    /// Whether the cluster can do without a node, and can give all its attention to that.
+    fn check_replace(
+        &self,
+        node: NodeId,
+        healthy: &BTreeSet<(NodeId, PartitionId)>,
+    ) -> Result<(), NodeRefusal> {
+        let lost = self.nodes().filter(|it| it.id != node && it.state == NodeState::Lost);
+        let mut unfinished =
+            lost.filter(|it| it.role == CatalogRole::Voter || self.replicas_on(it.id) > 0);
+        if let Some(other) = unfinished.next() {
+            return Err(NodeRefusal::Replacing { node: other.id });
+        }
+        let check = |partition, voters: &[(NodeId, ReplicaId)]| {
+            let (own, others): (Vec<NodeId>, Vec<NodeId>) =
+                voters.iter().map(|(on, _)| *on).partition(|on| *on == node);
+            let healthy = others.iter().filter(|on| healthy.contains(&(**on, partition)));
+            let is_spare = own.is_empty() || healthy.count() * 2 > voters.len();
+            if is_spare { Ok(()) } else { Err(NodeRefusal::Needed { node, partition }) }
+        };
+        check(PartitionId::CATALOG, &self.voters().collect::<Vec<_>>())?;
+        // While its members change, a group may need both majorities.
+        self.partitions()
+            .try_for_each(|it| check(it.id, &it.replicas).and_then(|()| check(it.id, &it.target())))
     }
 
     fn set_away(

@@ -1,6 +1,6 @@
 //! Commands of operators as the catalog has them, and its refusals as operators read them.
 
-use stator_admin::api::{Command, Failure, Lead, NodeState, Reason, Split};
+use stator_admin::api::{Command, Failure, Lead, NodeState, Reason, Replace, Split};
 use stator_catalog::{
     Catalog, Command as CatalogCommand, FeatureLevel, Generation, IndexRefusal, NodeCommand,
     NodeRefusal, NodeState as CatalogState, Refusal, RegionRefusal, ReplicaCommand, ReplicaRefusal,
@@ -10,8 +10,10 @@ use stator_model::{Epoch, TableOwner};
 
 use crate::base::orders::is_planned;
 
-/// A command that the leader of a partition carries out.
-pub(super) enum PartitionCommand {
+/// A command for which the catalog does not know enough.
+pub(super) enum IndirectCommand {
+    /// Only nodes know whether their replicas are healthy.
+    Replace(Replace),
     /// The catalog does not know leaders.
     Lead(Lead),
     /// The border follows from the items.
@@ -21,8 +23,8 @@ pub(super) enum PartitionCommand {
 /// The command for the catalog.
 ///
 /// # Errors
-/// If it is for a partition.
-pub(super) fn to_catalog(command: Command) -> Result<CatalogCommand, PartitionCommand> {
+/// If it takes more than the catalog.
+pub(super) fn to_catalog(command: Command) -> Result<CatalogCommand, IndirectCommand> {
     Ok(match command {
         Command::SetState(it) => CatalogCommand::Node(NodeCommand::SetState {
             node: it.node.0,
@@ -59,8 +61,9 @@ pub(super) fn to_catalog(command: Command) -> Result<CatalogCommand, PartitionCo
             to: FeatureLevel::new(it.to),
         }),
         Command::SetThroughput(mode) => CatalogCommand::SetThroughput(mode.into()),
-        Command::Split(split) => return Err(PartitionCommand::Split(split)),
-        Command::Lead(lead) => return Err(PartitionCommand::Lead(lead)),
+        Command::Replace(replace) => return Err(IndirectCommand::Replace(replace)),
+        Command::Split(split) => return Err(IndirectCommand::Split(split)),
+        Command::Lead(lead) => return Err(IndirectCommand::Lead(lead)),
     })
 }
 
@@ -77,6 +80,9 @@ pub(super) fn is_so(catalog: &Catalog, command: Command) -> bool {
     match command {
         Command::SetState(it) => {
             catalog.node(it.node.0).is_some_and(|node| node.state == state(it.state))
+        }
+        Command::Replace(it) => {
+            catalog.node(it.node.0).is_some_and(|node| node.state == CatalogState::Lost)
         }
         // A node without a record is removed, or never was.
         Command::Remove(it) => catalog.node(it.node.0).is_none(),
@@ -175,6 +181,10 @@ const fn of_node(refusal: &NodeRefusal) -> (Reason, &'static str) {
         ),
         NodeRefusal::Votes { .. } => {
             (Reason::Votes, ", and no ACTIVE node can take its vote: let another node join first")
+        }
+        NodeRefusal::Replacing { .. } => (Reason::UnderWay, ": one node is replaced at a time"),
+        NodeRefusal::Needed { .. } => {
+            (Reason::Conflict, ": keep its disk, and bring the other replicas back first")
         }
         NodeRefusal::Lost { .. } => (Reason::Lost, ""),
         NodeRefusal::IllegalState { .. } => {

@@ -138,7 +138,11 @@ async fn digest_on(
             Answer::Digest(digest) => return Some(u128::from_le_bytes(digest)),
             Answer::Read(bytes) => rest_after(env, bytes).await,
             Answer::Behind if env.now() < deadline => env.sleep(RETRY_AFTER).await,
-            Answer::Behind | Answer::Nothing | Answer::Marked | Answer::Progress(_) => return None,
+            Answer::Behind
+            | Answer::Nothing
+            | Answer::Marked
+            | Answer::Progress(_)
+            | Answer::Healthy(_) => return None,
         }
     }
 }

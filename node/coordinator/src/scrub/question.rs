@@ -24,6 +24,8 @@ pub(super) enum Question {
     Digest { partition: u64, index: u64 },
     /// To mark the replica of this partition as damaged.
     Rebuild(u64),
+    /// Which of its replicas have data and no known damage.
+    Healthy,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,6 +38,7 @@ pub(super) enum Answer {
     Read(u64),
     Digest([u8; 16]),
     Marked,
+    Healthy(Vec<u64>),
     /// The node has no such thing.
     Nothing,
 }
@@ -54,6 +57,14 @@ pub async fn begin(env: &impl Environment) -> Result<Scrub, Failure> {
 /// If the feature level is too low.
 pub async fn progress(env: &impl Environment) -> Result<Scrub, Failure> {
     ask_all(env, Question::Progress).await
+}
+
+/// The partitions of which a node has a replica with data and without known damage; none if it does not answer.
+pub(crate) async fn healthy_replicas(env: &impl Environment, node: NodeId) -> Vec<PartitionId> {
+    let Some(Answer::Healthy(all)) = ask(env, node, Question::Healthy).await else {
+        return Vec::new();
+    };
+    all.into_iter().map(PartitionId::new).collect()
 }
 
 async fn ask_all(env: &impl Environment, question: Question) -> Result<Scrub, Failure> {
@@ -110,6 +121,11 @@ async fn answer_here(env: &impl Environment, question: Question) -> Option<Answe
             damage::found(env, &handle, "its records differ from those of most replicas");
             Some(Answer::Marked)
         }
+        Question::Healthy => Some(Answer::Healthy(env.view(|view| {
+            let healthy =
+                view.replicas.values().filter(|it| !it.is_damaged() && it.applied().get() > 0);
+            healthy.map(|it| it.partition().get()).collect()
+        }))),
     }
 }
 

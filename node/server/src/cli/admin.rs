@@ -99,6 +99,15 @@ pub enum AdminCommand {
         #[arg(long)]
         yes: bool,
     },
+    /// Declare a node lost, but only if that loses nothing
+    ///
+    /// It is refused unless each partition of the node has a healthy majority elsewhere, and while the
+    /// replicas of another lost node are rebuilt. Then start the node on an empty disk, and keep the old
+    /// one until `status` shows nothing as under-replicated.
+    Replace {
+        /// The node
+        node: String,
+    },
     /// Forget a node that is drained or lost and holds nothing
     Remove {
         /// The node

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use proptest::prelude::*;
 use stator_model::{NodeId, PartitionId, ReplicaId, StartNumber, TableId, UnixMillis};
 
-use crate::decide::testing::new_table;
+use crate::decide::testing::{Cluster, new_table};
 use crate::{
     Addresses, Catalog, CatalogRole, Change, Command, Error, FeatureLevel, FeatureRange, Founding,
     Generation, Meta, NewNode, NodeCommand, NodeDescription, NodeOutcome, NodeRefusal, NodeState,
@@ -94,6 +94,41 @@ fn create(number: u8, partitions: u32) -> Command {
 fn apply(catalog: &mut Catalog, command: &Command) {
     let decision = catalog.decide(command, NOW).unwrap();
     decision.changes.iter().for_each(|change| catalog.apply(change));
+}
+
+/// Replaces a node while all replicas are healthy but these, which are named by node and partition.
+fn replace(cluster: &mut Cluster, node: u64, unhealthy: &[(u64, u64)]) -> Result<(), Refusal> {
+    let catalog = &cluster.catalog;
+    let groups = || catalog.partitions().map(|it| it.id).chain([PartitionId::CATALOG]);
+    let all = catalog.nodes().flat_map(|node| groups().map(|group| (node.id, group)));
+    let healthy =
+        all.filter(|(node, group)| !unhealthy.contains(&(node.get(), group.get()))).collect();
+    let generation = catalog.node(id(node)).unwrap().generation;
+    cluster.run(&Command::Node(NodeCommand::Replace { node: id(node), generation, healthy }))
+}
+
+#[test]
+fn a_node_is_replaced_only_beside_healthy_majorities_and_one_at_a_time() {
+    let needed = |partition| {
+        Err(Refusal::Node(NodeRefusal::Needed {
+            node: id(1),
+            partition: PartitionId::new(partition),
+        }))
+    };
+    let mut cluster = Cluster::new(&["a", "b", "c"]);
+    cluster.create(2).unwrap();
+    assert_eq!(replace(&mut cluster, 1, &[(2, 0)]), needed(0));
+    assert_eq!(replace(&mut cluster, 1, &[(3, 2)]), needed(2));
+
+    // A replica that is on its way does not count before it has data.
+    cluster.join("b");
+    cluster.change(1, Some(4), Some(2)).unwrap();
+    assert_eq!(replace(&mut cluster, 1, &[(4, 1)]), needed(1));
+
+    assert_eq!(replace(&mut cluster, 1, &[(1, 0), (1, 1), (1, 2), (4, 2)]), Ok(()));
+    assert_eq!(cluster.catalog.node(id(1)).unwrap().state, NodeState::Lost);
+    let second = replace(&mut cluster, 4, &[]);
+    assert_eq!(second, Err(Refusal::Node(NodeRefusal::Replacing { node: id(1) })));
 }
 
 #[test]

@@ -162,6 +162,8 @@ fn refusal_message(refusal: &NodeRefusal) -> Option<v1::Refusal> {
         | NodeRefusal::InUse { .. }
         | NodeRefusal::HoldsReplicas { .. }
         | NodeRefusal::Votes { .. }
+        | NodeRefusal::Replacing { .. }
+        | NodeRefusal::Needed { .. }
         | NodeRefusal::StaleLevel { .. }
         | NodeRefusal::NotHigher { .. } => return None,
     })
