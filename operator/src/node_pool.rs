@@ -32,6 +32,7 @@ mod authorities;
 mod claims;
 mod client_tls;
 mod collect;
+mod damaged;
 mod lost;
 mod notes;
 mod observed;
@@ -196,6 +197,7 @@ async fn advance(
     if let Some(secret) = secrets::disk_keys(pool, namespace, context).await? {
         plan.lack_key(secret);
     } else {
+        damaged::amend(&mut plan, frame, &observed, &client, &mut notes, context).await?;
         recovery::amend(&mut plan, frame, &observed, &client, &mut notes, context).await?;
     }
     let Plan { sizes, actions, mut verdict } = plan;

@@ -83,6 +83,10 @@ metadata:
   labels: {{- include "stator.labels" . | nindent 4 }}
 rules:
 {{ include "stator.rules" . }}
+# It keeps the volume of a damaged node until its replicas are rebuilt, by changing the reclaim policy.
+- apiGroups: [""]
+  resources: [persistentvolumes]
+  verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

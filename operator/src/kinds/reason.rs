@@ -135,6 +135,10 @@ pub enum Reason {
     DisksFull,
     /// Claims of disks were deleted, and their nodes get new disks, one after the other.
     DisksReplaced,
+    /// A node cannot start because its files are damaged, and gets a new disk.
+    DiskDamaged,
+    /// The same, but a user has to give it the disk.
+    DiskNotReplaced,
     /// Claims were deleted whose disks the cluster needs: no pod can use these disks.
     DisksHeld,
     /// Too many disks are gone for the cluster to go on.

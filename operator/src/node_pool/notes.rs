@@ -25,6 +25,8 @@ pub(super) const OLD_KEYS: &str = "stator.dev/old-access-keys";
 pub(super) const REVOKED: &str = "stator.dev/revoked-access-key";
 /// The last recovery without a majority, as JSON: which nodes are gone, and how far it is.
 pub(super) const RECOVERY: &str = "stator.dev/recovery";
+/// The disk of a damaged node that is kept until its replicas are rebuilt, as JSON.
+pub(super) const KEPT_DISK: &str = "stator.dev/kept-disk";
 /// The settings of the operator that the nodes have, as JSON.
 pub(super) const DEFAULTS: &str = "stator.dev/node-defaults";
 /// The nodes are getting new ones, and other clusters wait for that.

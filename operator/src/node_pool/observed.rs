@@ -1,9 +1,12 @@
 //! What there is of a cluster, as far as decisions need it.
 
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{self, ContainerStatus, PersistentVolumeClaim, PodCondition};
+use k8s_openapi::api::core::v1::{
+    self, ContainerState, ContainerStatus, PersistentVolumeClaim, PodCondition,
+};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
+use stator_admin::EXIT_DAMAGED;
 use stator_admin::api::{CatalogRole, Id, Membership, Node, NodeState, Status};
 use stator_admin_client::{Client, Error};
 use stator_model::NodeId;
@@ -55,6 +58,8 @@ pub(crate) struct Disk {
     pub(super) requested: String,
     /// The StorageClass that it comes from.
     pub(super) class: Option<String>,
+    /// The name of its PersistentVolume; `None` until there is one.
+    pub(super) volume: Option<String>,
     /// The size that it has; `None` until there is a disk.
     pub(crate) capacity: Option<String>,
     /// It is being deleted. No new pod can use it.
@@ -77,6 +82,8 @@ pub(super) struct Pod {
     pub(super) is_deleted: bool,
     /// Why it does not run, if it does not.
     pub(super) trouble: Option<String>,
+    /// It does not run, because its files are damaged.
+    pub(super) is_damaged: bool,
     /// It runs, but has not served for so long that it may never serve.
     pub(super) is_stuck: bool,
     /// It runs with an empty disk, and waits for its cluster.
@@ -153,6 +160,7 @@ impl From<v1::Pod> for Pod {
             is_ready: is("Ready", "True").is_some() && !is_deleted,
             is_deleted,
             trouble: unscheduled.or(waits),
+            is_damaged: status.container_statuses.iter().flatten().any(is_damaged),
             is_stuck: unready.is_some_and(|time| time >= STUCK) && !is_deleted,
             is_blank: false,
             namesake: None,
@@ -178,6 +186,20 @@ fn lasts(condition: &PodCondition) -> bool {
     since.is_none_or(|since| Timestamp::now().duration_since(since.0) >= MOMENT)
 }
 
+/// Whether the node has ended for damage twice in a row. After the first time, the next start may repair it.
+fn is_damaged(container: &ContainerStatus) -> bool {
+    let ended_for_damage = |state: Option<&ContainerState>| {
+        let ended = state.and_then(|it| it.terminated.as_ref());
+        ended.is_some_and(|it| it.exit_code == i32::from(EXIT_DAMAGED))
+    };
+    // While it waits for its next start, only its last end is known.
+    let waits = container.state.as_ref().is_some_and(|it| it.waiting.is_some());
+    container.name == "node"
+        && container.restart_count > 0
+        && ended_for_damage(container.last_state.as_ref())
+        && (waits || ended_for_damage(container.state.as_ref()))
+}
+
 /// Why a container does not run, unless it is only being made.
 fn waits(container: &ContainerStatus) -> Option<String> {
     let waiting = container.state.as_ref()?.waiting.as_ref()?;
@@ -200,6 +222,7 @@ impl Disk {
             node: claim.name_any().strip_prefix("data-")?.to_owned(),
             requested: requested_size(claim),
             class: claim.spec.as_ref().and_then(|spec| spec.storage_class_name.clone()),
+            volume: claim.spec.as_ref().and_then(|spec| spec.volume_name.clone()),
             capacity: capacity.map(|size| size.0.clone()),
             is_deleted: claim.metadata.deletion_timestamp.is_some(),
             is_held: claim.finalizers().iter().any(|it| it == claims::HOLD),

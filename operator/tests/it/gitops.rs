@@ -41,6 +41,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::NodesDraining
         | Reason::DisksGrowing
         | Reason::DisksReplaced
+        | Reason::DiskDamaged
         | Reason::AuthorityChanging
         | Reason::ClusterDegraded
         | Reason::Restoring
@@ -70,6 +71,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::AnotherPool
         | Reason::DisksCannotGrow
         | Reason::DisksFull
+        | Reason::DiskNotReplaced
         | Reason::DisksHeld
         | Reason::DisksLost
         | Reason::RestoreFailing

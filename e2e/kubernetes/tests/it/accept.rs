@@ -4,6 +4,7 @@
 mod archive;
 mod bad_day;
 mod certificates;
+mod damage;
 mod disks;
 mod drill;
 mod hosts;

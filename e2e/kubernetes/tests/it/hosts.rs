@@ -85,6 +85,12 @@ pub(crate) fn fill_volume(host: &str, volume: &str, mebibytes: u32) {
     run(&mut inside(host, &fill)).unwrap_or_else(|complaint| panic!("{complaint}"));
 }
 
+/// Cuts the segments of the Raft log short on a volume of this host.
+pub(crate) fn damage_log(host: &str, volume: &str) {
+    let cut = format!("truncate --size 40 {VOLUMES}/{volume}_*/log/*");
+    run(&mut inside(host, &cut)).unwrap_or_else(|complaint| panic!("{complaint}"));
+}
+
 fn freeze(host: &str, find: &str) -> Outage {
     // The process may answer until all its threads have stopped: this waits for that.
     let stop = format!(
