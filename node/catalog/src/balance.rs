@@ -133,7 +133,7 @@ impl Balancer {
         // A move counts on those before it that concern its nodes or its partition.
         let (mut waiting, mut touched, mut commands) =
             (BTreeSet::new(), BTreeSet::new(), Vec::new());
-        for &Move { kind, partition, from, to, epoch, sender, .. } in &plan.moves {
+        for step @ &Move { kind, partition, from, to, epoch, sender, .. } in &plan.moves {
             let is_leader = kind == Kind::Leader;
             let has_time = is_leader || !busy.contains(&sender) && !busy.contains(&to);
             if !touched.insert(partition)
@@ -144,7 +144,7 @@ impl Balancer {
                 waiting.extend([from, to]);
                 continue;
             }
-            self.left.insert((partition, from, is_leader), now);
+            self.begun(step, now);
             commands.push(Command::Replicas(match is_leader {
                 true => ReplicaCommand::Prefer { partition, epoch, node: to },
                 false => {
@@ -154,6 +154,11 @@ impl Balancer {
             }));
         }
         commands
+    }
+
+    /// Remembers a move, so that none soon undoes it.
+    pub(crate) fn begun(&mut self, step: &Move, now: Duration) {
+        self.left.insert((step.partition, step.from, step.kind == Kind::Leader), now);
     }
 }
 

@@ -11,7 +11,6 @@ fn ailing_clusters_find_nothing() {
 }
 
 #[test]
-#[ignore = "takes minutes: `make accept` runs it"]
 fn wide_clusters_find_nothing() {
     campaign("wide", (number("STATOR_CASES").unwrap_or(1) / 4).max(2), Plan::wide_cluster);
 }

@@ -141,7 +141,8 @@ impl World {
         !commands.is_empty() || self.is_hasty && !plan.moves.is_empty()
     }
 
-    fn carry_out(&mut self, &Move { kind, partition, from, to, .. }: &Move) {
+    fn carry_out(&mut self, step @ &Move { kind, partition, from, to, .. }: &Move) {
+        self.balancer.begun(step, self.now);
         let epoch = self.partition(partition).epoch;
         let command = Command::Replicas(match kind {
             Kind::Leader => ReplicaCommand::Prefer { partition, epoch, node: to },
