@@ -21,7 +21,7 @@ use stator_replica::{Event, ReplicaHandle, Upkeep};
 
 use super::state::Upload;
 use super::{Store, sharing, store};
-use crate::base::consumer::until_applied;
+use crate::base::consumer::Waiter;
 use crate::base::{Backoff, agreed};
 use crate::{Environment, Observation, Task, held, within};
 
@@ -79,7 +79,7 @@ pub(super) async fn note(
         if attempt < ATTEMPTS {
             // Its keys name the time in the archive that it is about, so it does no harm under a later version.
             here.send(Event::Upkeep(Upkeep { version: table.version, ..upkeep.clone() }));
-            until_applied(here, handle, applied.next()).await;
+            Waiter::default().until_applied(here, handle, applied.next()).await;
         }
     }
     false

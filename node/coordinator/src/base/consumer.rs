@@ -81,7 +81,7 @@ where
 {
     let what = "a change log cannot be read";
     let Some(mut position) = begin(env, handle, consumer).await else { return };
-    let mut noted_at = env.now();
+    let (mut noted_at, mut waiter) = (env.now(), Waiter::default());
     while handle.is_serving()
         && let Some(about) = env.view(|view| consumer.about(view, handle))
     {
@@ -109,7 +109,7 @@ where
             noted_at = env.now();
         }
         if is_quiet {
-            until_applied(env, handle, applied.next()).await;
+            waiter.until_applied(env, handle, applied.next()).await;
         } else {
             env.step().await;
         }
@@ -123,7 +123,7 @@ async fn begin<F: Consumer>(
     consumer: &F,
 ) -> Option<F::Position> {
     let what = "a change log cannot be read";
-    let mut begin = None;
+    let (mut begin, mut waiter) = (None, Waiter::default());
     while handle.is_serving() {
         let about = env.view(|view| consumer.about(view, handle))?;
         let applied = handle.applied();
@@ -142,18 +142,42 @@ async fn begin<F: Consumer>(
         {
             return None;
         }
-        until_applied(env, handle, applied.next()).await;
+        waiter.until_applied(env, handle, applied.next()).await;
     }
     None
 }
 
-/// Waits until this is applied, or for a while.
-pub(crate) async fn until_applied(
-    env: &impl Environment,
-    handle: &ReplicaHandle,
-    applied: LogIndex,
-) {
-    let (woken, wait) = oneshot::channel();
-    handle.when_applied(applied, Box::new(move || _ = woken.send(())));
-    let _ = within(env, LOOK_EVERY, wait).await;
+/// Waits for entries of a partition. While none comes it stays one waiter of the replica, however often it waits.
+#[derive(Default)]
+pub(crate) struct Waiter(Option<(LogIndex, oneshot::Receiver<()>)>);
+
+impl Waiter {
+    /// Waits until this is applied or the replica stops serving, or for a while. Returns whether it was one of the first two.
+    pub(crate) async fn until_applied(
+        &mut self,
+        env: &impl Environment,
+        handle: &ReplicaHandle,
+        index: LogIndex,
+    ) -> bool {
+        self.at_most(LOOK_EVERY, env, handle, index).await
+    }
+
+    /// The same for this long.
+    pub(crate) async fn at_most(
+        &mut self,
+        limit: Duration,
+        env: &impl Environment,
+        handle: &ReplicaHandle,
+        index: LogIndex,
+    ) -> bool {
+        self.0.take_if(|(waited_for, _)| *waited_for != index);
+        let (_, wait) = self.0.get_or_insert_with(|| {
+            let (woken, wait) = oneshot::channel();
+            handle.when_applied(index, Box::new(move || _ = woken.send(())));
+            (index, wait)
+        });
+        let is_woken = within(env, limit, wait).await.is_some();
+        self.0.take_if(|_| is_woken);
+        is_woken
+    }
 }

@@ -18,7 +18,7 @@ use stator_replica::{Event, ReplicaHandle};
 use super::message::{Asked, Life, Shipment, Standing, Verdict, Write};
 use super::state::{Lane, Shown};
 use super::{ANSWER_TIME, ask};
-use crate::base::consumer::until_applied;
+use crate::base::consumer::Waiter;
 use crate::base::{Backoff, agreed};
 use crate::regions::Regions;
 use crate::{Environment, Observation, RETRY_AFTER, Task, replica};
@@ -90,7 +90,7 @@ async fn ship(here: &impl Environment, handle: &ReplicaHandle, lane: Lane, from:
     let (shown, unread) = (here.shared().state::<Regions>().show(lane, standing), (0, from.until));
     let mut it =
         Shipping { shown, read: from.clone(), taken: from, waiting: VecDeque::new(), unread };
-    let mut under_way = FuturesOrdered::new();
+    let (mut under_way, mut waiter) = (FuturesOrdered::new(), Waiter::default());
     let (mut spacing, mut send_at, mut note_at) = (SPACING.0, here.now(), here.now());
     while let Some((table, _)) = wanted(here, handle, lane).filter(|(_, wanted)| *wanted == copy) {
         // Before the look: whatever is applied after it wakes this.
@@ -116,7 +116,7 @@ async fn ship(here: &impl Environment, handle: &ReplicaHandle, lane: Lane, from:
             match send_at.checked_sub(here.now()).filter(|left| !left.is_zero()) {
                 _ if !has_room => here.sleep(LOOK_EVERY).await,
                 Some(left) => here.sleep(left).await,
-                None => until_applied(here, handle, applied.next()).await,
+                None => _ = waiter.until_applied(here, handle, applied.next()).await,
             }
         };
         if under_way.is_empty() {
