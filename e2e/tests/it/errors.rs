@@ -3,7 +3,7 @@
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::error::{ProvideErrorMetadata, SdkError};
 use aws_sdk_dynamodb::primitives::Blob;
-use aws_sdk_dynamodb::types::{AttributeValue, ReturnValue};
+use aws_sdk_dynamodb::types::{AttributeValue, ContributorInsightsAction, ReturnValue};
 use stator_e2e::client::{KeyAttribute, client, create_table, make_table};
 use stator_e2e::site::Site;
 
@@ -253,10 +253,10 @@ async fn what_is_not_implemented_is_refused_by_name() {
     let node = site.start().await;
     let client = client(&node);
     make_table(&client, "Later", PK, None).await;
-    let streaming = client.enable_kinesis_streaming_destination().table_name("Later");
-    let streaming = streaming.stream_arn("arn:aws:kinesis:us-east-1:000000000000:stream/changes");
-    let error = streaming.send().await.expect_err("the destination must not be forgotten");
+    let insights = client.update_contributor_insights().table_name("Later");
+    let insights = insights.contributor_insights_action(ContributorInsightsAction::Enable);
+    let error = insights.send().await.expect_err("the setting must not be forgotten");
     let message = error.message().expect("it says why");
-    assert!(message.contains("EnableKinesisStreamingDestination"), "{error:?}");
+    assert!(message.contains("UpdateContributorInsights"), "{error:?}");
     site.assert_quiet();
 }

@@ -10,6 +10,7 @@ use bytes::Bytes;
 use hyper::{Method, StatusCode};
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
+use stator_admin::api::trigger::{DeclareTrigger, Resend, Trigger, TriggerChange, Triggers};
 use stator_admin::api::{
     AccessKeys, Backup, BackupObject, Backups, Balance, CheckArchive, Checked, Clusters, Command,
     Contents, DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, DeletedTables, Explain,
@@ -293,6 +294,41 @@ impl Client {
     /// Has regions join a table, and leave it.
     pub async fn declare_replicas(&self, table: &str, all: &DeclareReplicas) -> Result<(), Error> {
         self.order(Method::PUT, &format!("/v1/tables/{table}/replicas"), Some(all)).await
+    }
+
+    /// All triggers.
+    pub async fn triggers(&self) -> Result<Triggers, Error> {
+        self.get("/v1/triggers").await
+    }
+
+    /// A trigger, whose target was just probed.
+    pub async fn trigger(&self, name: &str) -> Result<Trigger, Error> {
+        self.get(&format!("/v1/triggers/{name}")).await
+    }
+
+    /// Has a trigger be so.
+    pub async fn declare_trigger(&self, name: &str, trigger: &DeclareTrigger) -> Result<(), Error> {
+        self.order(Method::PUT, &format!("/v1/triggers/{name}"), Some(trigger)).await
+    }
+
+    /// Pauses, resumes or replays a trigger.
+    pub async fn change_trigger(&self, name: &str, change: &TriggerChange) -> Result<(), Error> {
+        self.order(Method::PATCH, &format!("/v1/triggers/{name}"), Some(change)).await
+    }
+
+    /// Has a node begin to send the failed batches of a trigger again, unless it is at that.
+    pub async fn begin_resend(&self, name: &str) -> Result<Resend, Error> {
+        self.send(Method::POST, &format!("/v1/triggers/{name}/resend"), None::<&()>).await
+    }
+
+    /// How far that node is.
+    pub async fn resend(&self, name: &str) -> Result<Resend, Error> {
+        self.get(&format!("/v1/triggers/{name}/resend")).await
+    }
+
+    /// Deletes a trigger, if there is one.
+    pub async fn delete_trigger(&self, name: &str) -> Result<(), Error> {
+        self.order(Method::DELETE, &format!("/v1/triggers/{name}"), None::<&()>).await
     }
 
     /// The access keys that clients may use.

@@ -33,6 +33,7 @@ mod slow;
 mod table;
 mod task;
 mod throughput;
+pub mod trigger;
 
 pub use access_key::{
     AWS_POLICIES_LEVEL, AccessKey, AccessKeys, Assumers, Grant, NewAccessKey, POLICIES_LEVEL,

@@ -27,6 +27,7 @@ mod manifest;
 mod metadata;
 mod spec;
 mod tree;
+pub mod triggers;
 mod validate;
 mod variables;
 

@@ -12,6 +12,7 @@ use crate::error::{Error, Place, Problem};
 use crate::metadata::Metadata;
 use crate::spec::TableSpec;
 use crate::tree::{DEPTH, NODES, Node};
+use crate::triggers::Found;
 use crate::validate::{DeclaredTable, Violations};
 
 /// The group and version of the objects that are read.
@@ -53,6 +54,8 @@ pub struct Manifest {
 pub struct File {
     /// The tables that it describes.
     pub manifests: Vec<Manifest>,
+    /// Its triggers and Secrets.
+    pub triggers: Found,
     /// What a person should know of it although it is good.
     pub remarks: Vec<Remark>,
 }
@@ -92,6 +95,9 @@ pub fn read(file: &str, bytes: &[u8]) -> Result<File, Error> {
     let objects = documents(&file, bytes)?.into_iter().flat_map(objects);
     for object in objects {
         let error = |(line, problem)| Error { place: place(line), problem: hinted(bytes, problem) };
+        if read.triggers.take(&object, place(object.line)).map_err(error)? {
+            continue;
+        }
         if let Some(text) = other_kind(&object).map_err(error)? {
             read.remarks.push(Remark { place: place(object.line), text });
             continue;
@@ -105,7 +111,7 @@ pub fn read(file: &str, bytes: &[u8]) -> Result<File, Error> {
         place: place(line),
         text: "attributeType: N is a boolean to kubectl: write \"N\"".to_owned(),
     }));
-    if read.manifests.is_empty() && read.remarks.is_empty() {
+    if read.manifests.is_empty() && read.triggers == Found::default() && read.remarks.is_empty() {
         read.remarks.push(Remark { place: place(1), text: "the file has no table".to_owned() });
     }
     Ok(read)

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use rpds::RedBlackTreeMapSync as SharedMap;
 use stator_model::transfer::{Job, JobId};
+use stator_model::trigger::Trigger;
 use stator_model::{
     Backup, BackupId, ClusterId, DescriptionVersion, Location, NodeId, ObjectStore, PartitionId,
     RemoteCluster, ReplicaId, TableDescription, TableId, TableStatus, ThroughputMode,
@@ -55,6 +56,8 @@ pub struct Catalog {
     remote_clusters: SharedMap<String, Arc<RemoteCluster>>,
     /// The tables that have, or had, members in other regions.
     replicated: SharedMap<TableId, Arc<TableDescription>>,
+    /// The tables that have triggers, or a live destination in Kinesis.
+    with_triggers: SharedMap<TableId, Arc<TableDescription>>,
     /// How many tables have a resource policy, or a stream with one.
     with_policies: usize,
 }
@@ -337,6 +340,17 @@ impl Catalog {
         self.replicated.values()
     }
 
+    /// The tables that have triggers or a live destination in Kinesis, deleted ones included.
+    pub fn tables_with_triggers(&self) -> impl Iterator<Item = &Arc<TableDescription>> {
+        self.with_triggers.values()
+    }
+
+    /// The trigger of this name, and its table. Those of deleted tables have given up their names.
+    pub fn trigger(&self, name: &str) -> Option<(&Arc<TableDescription>, &Arc<Trigger>)> {
+        let mut named = self.tables_with_triggers().filter(|table| table.is_named());
+        named.find_map(|table| Some((table, table.triggers.named(name)?)))
+    }
+
     pub(crate) fn backup_count(&self) -> usize {
         self.backups.size()
     }
@@ -472,6 +486,9 @@ impl Catalog {
         if table.replication.is_some() {
             self.replicated.insert_mut(table.id, Arc::clone(table));
         }
+        if table.triggers.subscriptions().next().is_some() {
+            self.with_triggers.insert_mut(table.id, Arc::clone(table));
+        }
         if table.deleted().is_some() {
             self.deleted.insert_mut((table.name.clone(), table.id), Arc::clone(table));
         }
@@ -489,6 +506,7 @@ impl Catalog {
             self.deleted.remove_mut(&(table.name.clone(), id));
             self.tables.remove_mut(&id);
             self.replicated.remove_mut(&id);
+            self.with_triggers.remove_mut(&id);
         }
     }
 

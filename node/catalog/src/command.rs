@@ -104,6 +104,8 @@ pub enum Command {
     Archive(ArchiveCommand),
     /// Something about an export or an import.
     Job(JobCommand),
+    /// Something about a trigger.
+    Trigger(crate::TriggerCommand),
     /// Something about remote clusters, or the members of a global table.
     Region(RegionCommand),
 }
@@ -492,6 +494,9 @@ pub enum Refusal {
     /// Something about an export or an import.
     #[error(transparent)]
     Job(#[from] JobRefusal),
+    /// Something about a trigger.
+    #[error(transparent)]
+    Trigger(#[from] crate::TriggerRefusal),
     /// Something about remote clusters, or a global table.
     #[error(transparent)]
     Region(#[from] RegionRefusal),

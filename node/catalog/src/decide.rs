@@ -31,12 +31,14 @@ mod scaling;
 mod split;
 mod time_to_live;
 mod transactions;
+mod trigger;
 mod update;
 mod votes;
 
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
+use stator_model::trigger::Triggers;
 use stator_model::{
     Attachment, DescriptionVersion, Epoch, GlobalIndex, IndexUpdate, KeyRange, NodeId, PartitionId,
     PolicyUpdate, ReplicaId, TableDescription, TableId, TableOwner, TableSettings, TableStatus,
@@ -97,6 +99,7 @@ impl Catalog {
             Command::SetThroughput(mode) => self.set_throughput(*mode),
             Command::Archive(command) => self.decide_archive(command, now),
             Command::Job(command) => self.decide_job(command, now),
+            Command::Trigger(command) => self.decide_trigger(command),
             Command::Region(command) => self.decide_region(command, now),
         }?;
         self.keep_streams(&mut decision, now);
@@ -474,6 +477,7 @@ fn entries_of(table: &TableDescription, index: &GlobalIndex) -> TableDescription
         archiving: None,
         loading: None,
         restored: None,
+        triggers: Triggers::default(),
         replication: None,
         owner: TableOwner::Api,
         settings: TableSettings::default(),

@@ -63,6 +63,8 @@ impl FeatureLevel {
     pub const BALANCE: Self = Self(14);
     /// In a large cluster, nodes greet each other in turns, and idle streams between them rest.
     pub const QUIET: Self = Self(14);
+    /// Tables may have triggers, and destinations in Kinesis.
+    pub const TRIGGERS: Self = Self(14);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(15);
 

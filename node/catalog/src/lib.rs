@@ -54,6 +54,7 @@ mod region;
 mod replicas;
 mod scaling;
 mod split;
+mod trigger;
 
 pub use access_key::{
     AccessKey, AccessKeyCommand, AccessKeyError, AccessKeyId, Assumers, Grant, Secret, Trust,
@@ -76,3 +77,4 @@ pub use region::{RegionCommand, RegionRefusal};
 pub use replicas::{ReplicaCommand, ReplicaRefusal};
 pub use scaling::{ScalingCommand, ScalingRefusal, TargetUpdate};
 pub use split::{SplitCommand, SplitRefusal};
+pub use trigger::{KinesisChange, TriggerCommand, TriggerRefusal};

@@ -35,11 +35,13 @@ mod restore_archived;
 mod split;
 pub mod stores;
 mod table;
+mod triggers;
 
 pub use self::archive::ArchiveOrder;
 use self::catalog::refused;
 pub use self::order::Order;
 pub use self::regions::RegionOrder;
+pub use self::triggers::TriggerOrder;
 pub use crate::base::orders::{Answer, NodeOrder, Report};
 
 /// How long another replica may take to lead: it has to have everything first.
@@ -91,6 +93,7 @@ pub async fn operate(here: &impl Environment, order: &Order) -> Result<(), Failu
         | Order::ChangeAccessKey(..)
         | Order::Backups(_)
         | Order::Regions(_)
+        | Order::Triggers(_)
         | Order::DeleteAccessKey(_) => PartitionId::CATALOG,
     };
     let locally = || carry_out(here, order, deadline);
@@ -120,6 +123,7 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
         }
         Order::PurgeTable(id) => return deleted_tables::purge(here, id, deadline).await,
         Order::Backups(order) => return archive::carry_out(here, order, deadline).await,
+        Order::Triggers(order) => return triggers::carry_out(here, order, deadline).await,
         Order::Regions(order) => return regions::carry_out(here, order, deadline).await,
         Order::ScaleTable(name, ScaleUnits { index, from, to }) => {
             let (from, to) = ((from.read, from.write), (to.read, to.write));
@@ -161,6 +165,7 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
         | Order::ChangeAccessKey(..)
         | Order::Backups(_)
         | Order::Regions(_)
+        | Order::Triggers(_)
         | Order::DeleteAccessKey(_) => false,
     };
     match command {

@@ -3,7 +3,7 @@
 //! | layer | modules | may use |
 //! |---|---|---|
 //! | entry points | [`items`], [`tables`], `backups`, [`admin`], [`declared`], [`serve`], [`tasks`] | all below, and each other without a cycle |
-//! | features | [`archive`], [`balance`], [`expiry`], [`indexes`], [`regions`], `repair`, [`scrub`], [`sidecars`], [`splits`], [`transactions`], [`transfer`], [`upkeep`] | the base; `transfer` also the archive |
+//! | features | [`archive`], [`balance`], [`expiry`], [`indexes`], [`regions`], `repair`, [`scrub`], [`sidecars`], [`splits`], [`transactions`], [`transfer`], [`triggers`], [`upkeep`] | the base; `transfer` also the archive |
 //! | base | `base` | nothing above |
 //!
 //! A test checks that table (ADR 33).
@@ -34,6 +34,7 @@ pub mod tables;
 pub mod tasks;
 pub mod transactions;
 pub mod transfer;
+pub mod triggers;
 pub mod upkeep;
 
 pub use base::calls::{Call, Calls};

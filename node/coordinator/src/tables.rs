@@ -25,7 +25,7 @@ use crate::base::remote;
 use crate::items::Sent;
 use crate::{
     DEADLINE, Environment, LeaderAnswer, Lost, Observation, ask_leader, backups, held, leader_of,
-    regions, transfer,
+    regions, transfer, triggers,
 };
 
 /// How long a look at tables waits for the leader of the catalog: an election, and a little.
@@ -163,6 +163,7 @@ const fn depends_on_tables(request: &Request) -> bool {
             | Look::GetResourcePolicy(_)
             | Look::ListStreams(_)
             | Look::Disabled(_)
+            | Look::Kinesis(_)
             | Look::GetResources(_)
             | Look::Transfer(_)
             | Look::Scaling(_),
@@ -204,7 +205,10 @@ async fn delete(here: &impl Environment, input: delete_table::Input) -> Result<R
 }
 
 async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply, NotMade> {
-    if !matches!(alteration, Alteration::ResourcePolicy(change) if change.is_of_stream()) {
+    // A manifest says nothing about these two.
+    let is_of_stream =
+        matches!(alteration, Alteration::ResourcePolicy(change) if change.is_of_stream());
+    if !is_of_stream && !matches!(alteration, Alteration::Kinesis(_)) {
         allow(here, alteration.operation(), alteration.table())?;
     }
     let (before, held) = match alteration {
@@ -216,6 +220,7 @@ async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply
         Alteration::UpdateTimeToLive(_)
         | Alteration::TagResource(_)
         | Alteration::UntagResource(_)
+        | Alteration::Kinesis(_)
         | Alteration::Scaling(_) => (None, None),
     };
     let command = here.view(|picture| alteration.validate(&picture.catalog, here.service()))?;
@@ -223,7 +228,13 @@ async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply
         Alteration::UpdateTable(input) if let Some(update) = input.replicas() => {
             Box::pin(regions::update_replicas(here, input.table().name(), update)).await?
         }
+        Alteration::Kinesis(input) if let Some(stream) = input.to_enable() => {
+            let problem = Box::pin(triggers::kinesis::problem(here, stream)).await;
+            decide(here, input.validate(here.service(), problem)?, |it| alteration.refused(it))
+                .await?
+        }
         Alteration::UpdateTable(_)
+        | Alteration::Kinesis(_)
         | Alteration::UpdateTimeToLive(_)
         | Alteration::TagResource(_)
         | Alteration::UntagResource(_)

@@ -13,7 +13,7 @@ pub use self::report::{answer, of_cluster, of_node};
 use crate::base::status::{Running, Status};
 use crate::{
     Environment, Task, Thread, archive, balance, expiry, indexes, regions, repair, scrub, sidecars,
-    splits, transactions, transfer, upkeep,
+    splits, transactions, transfer, triggers, upkeep,
 };
 
 /// The tasks that a thread of this node is to run now, in an order that depends on the view alone.
@@ -39,6 +39,7 @@ pub fn wanted(view: &Published, thread: Thread) -> Vec<Task> {
         Thread::Upkeep => vec![Task::Upkeep, Task::AbandonedTransactions, Task::TransactionRows],
         Thread::Archive => archive::tasks(view),
         Thread::Transfer => transfer::tasks(view),
+        Thread::Triggers => triggers::tasks(view),
     }
 }
 
@@ -67,6 +68,7 @@ async fn run(env: &impl Environment, task: Task) {
             Box::pin(regions::ship::run(env, (table, peer, partition))).await;
         }
         Task::Members(table) => Box::pin(regions::round::run(env, table)).await,
+        Task::Trigger(partition, since) => _ = Box::pin(triggers::run(env, partition, since)).await,
         Task::Repair => Box::pin(repair::run(env)).await,
         Task::Scrub => Box::pin(scrub::run(env)).await,
         Task::Balance => Box::pin(balance::run(env)).await,

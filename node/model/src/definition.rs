@@ -147,6 +147,7 @@ impl TableDefinition {
                 .map(|_| Archiving { since: version, recovery_enabled: Some(now) }),
             loading: None,
             restored: None,
+            triggers: crate::trigger::Triggers::default(),
             remains: None,
             replication: None,
             billing: self.billing,

@@ -57,6 +57,7 @@ mod time;
 pub mod time_to_live;
 pub mod transaction;
 pub mod transfer;
+pub mod trigger;
 pub mod update;
 pub mod value;
 

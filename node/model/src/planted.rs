@@ -306,6 +306,15 @@ defects! {
     // Repair.
     /// A damaged replica goes on confirming entries, and then takes a snapshot that lacks them.
     RebuildLosesEntries,
+    // Triggers.
+    /// The position of a trigger is noted before its target has the records.
+    NotedBeforeDelivery,
+    /// The child of a split delivers its records without waiting for those of its parent.
+    ChildDeliversFirst,
+    /// A record that a partial answer names as failed counts as delivered.
+    FailedRecordSkipped,
+    /// A lease on a target is given back although the call may still run.
+    LeaseReturnedEarly,
 
     // Throughput.
     /// A bank keeps half of the units that it grants, and grants them again.

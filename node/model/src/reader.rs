@@ -1,5 +1,6 @@
 //! The readers of a table's change log, and what each needs recorded. `stator_replica::readers` has what a partition keeps for each.
 
+use crate::trigger::Subscription;
 use crate::{Archiving, GlobalIndex, Projection, Stream, TableDescription};
 
 /// A reader of the change log of each partition of a table.
@@ -13,6 +14,8 @@ pub enum Reader<'a> {
     Archive(Archiving),
     /// The members in other regions.
     Regions,
+    /// A trigger, or a destination in Kinesis.
+    Trigger(Subscription),
 }
 
 /// Which images of an item are needed whole. Of the others a record has the keys, and what indexes project.
@@ -34,8 +37,19 @@ impl Reader<'_> {
             Self::Index(index) => (false, index.projection == Projection::All),
             Self::Archive(_) => (true, true),
             Self::Regions => (false, true),
+            Self::Trigger(trigger) if trigger.follows_streams => return None,
+            Self::Trigger(_) => (true, true),
         };
         Some(WholeImages { old, new })
+    }
+
+    /// Whether it reads only what is recorded while a stream is enabled.
+    pub const fn needs_stream(self) -> bool {
+        match self {
+            Self::Stream(_) | Self::Regions => true,
+            Self::Index(_) | Self::Archive(_) => false,
+            Self::Trigger(trigger) => trigger.follows_streams,
+        }
     }
 }
 
@@ -45,6 +59,10 @@ impl TableDescription {
         let streams = self.streams.iter().map(Reader::Stream);
         let indexes = self.global_indexes.iter().map(Reader::Index);
         let others = self.archiving.map(Reader::Archive).into_iter();
-        streams.chain(indexes).chain(others.chain(self.global().map(|_| Reader::Regions)))
+        let others = others.chain(self.global().map(|_| Reader::Regions));
+        streams
+            .chain(indexes)
+            .chain(others)
+            .chain(self.triggers.subscriptions().map(Reader::Trigger))
     }
 }

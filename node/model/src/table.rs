@@ -283,6 +283,8 @@ pub struct TableDescription {
     pub replication: Option<Arc<Replication>>,
     /// What is left of it, if it was deleted with a stream.
     pub remains: Option<crate::Remains>,
+    /// What gets its changes without asking.
+    pub triggers: crate::trigger::Triggers,
     /// How it is paid for.
     pub billing: Billing,
     /// What decides all of this.

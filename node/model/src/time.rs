@@ -68,6 +68,16 @@ impl Timestamp {
         UnixMillis(self.millis().whole_second().0 + 1000)
     }
 
+    /// The sequence number of the write with this timestamp: 21 digits, the least that there may be.
+    pub fn sequence_number(self) -> String {
+        format!("1{:020}", self.0)
+    }
+
+    /// The timestamp of the write with this sequence number; `None` if none has it.
+    pub fn of_sequence_number(text: &str) -> Option<Self> {
+        Some(Self(text.strip_prefix('1')?.parse().ok()?)).filter(|at| at.sequence_number() == text)
+    }
+
     /// The wall-clock part.
     pub const fn millis(self) -> UnixMillis {
         UnixMillis(self.0 >> 16)

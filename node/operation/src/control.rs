@@ -12,8 +12,9 @@ use crate::streams::list_streams;
 
 use crate::{
     DescribedTable, Operation, Reply, ServiceInfo, TableReference, describe_endpoints,
-    describe_limits, describe_time_to_live, disabled, get_resources, list_tags_of_resource,
-    refusal, scaling, tag_resource, transfer, untag_resource, update_table, update_time_to_live,
+    describe_limits, describe_time_to_live, disabled, get_resources, kinesis,
+    list_tags_of_resource, refusal, scaling, tag_resource, transfer, untag_resource, update_table,
+    update_time_to_live,
 };
 
 /// A request that a look at the catalog answers.
@@ -39,6 +40,8 @@ pub enum Look {
     Scaling(scaling::Describe),
     /// An operation that describes a feature which cannot be enabled here.
     Disabled(disabled::Input),
+    /// DescribeKinesisStreamingDestination.
+    Kinesis(kinesis::Describe),
 }
 
 impl Look {
@@ -64,6 +67,7 @@ impl Look {
             Self::ListStreams(input) => Reply::ListStreams(input.reply(catalog, service, now)),
             Self::GetResourcePolicy(target) => target.reply(catalog, service)?,
             Self::GetResources(input) => input.reply(catalog, service),
+            Self::Kinesis(input) => input.reply(catalog, service)?,
             Self::Disabled(input) => input.reply(catalog, service)?,
             Self::Transfer(input) => input.reply(catalog, service)?,
             Self::Scaling(input) => input.reply(catalog, service)?,
@@ -86,6 +90,8 @@ pub enum Alteration {
     ResourcePolicy(Arc<resource_policy::Change>),
     /// An operation of Application Auto Scaling that changes a target.
     Scaling(Arc<scaling::TargetChange>),
+    /// An operation that changes a destination in Kinesis.
+    Kinesis(Arc<kinesis::Change>),
 }
 
 impl Alteration {
@@ -98,6 +104,7 @@ impl Alteration {
             Self::UntagResource(_) => Operation::UntagResource,
             Self::ResourcePolicy(change) => change.operation(),
             Self::Scaling(input) => Operation::Scaling(input.operation()),
+            Self::Kinesis(input) => Operation::Kinesis(input.operation),
         }
     }
 
@@ -110,6 +117,7 @@ impl Alteration {
             Self::UntagResource(input) => input.table(),
             Self::ResourcePolicy(change) => &change.target.table,
             Self::Scaling(input) => input.table(),
+            Self::Kinesis(input) => &input.table,
         }
     }
 
@@ -125,6 +133,7 @@ impl Alteration {
             Self::UntagResource(input) => input.validate(service),
             Self::ResourcePolicy(change) => return change.validate(catalog, service),
             Self::Scaling(input) => input.validate(service),
+            Self::Kinesis(input) => input.validate(service, None),
         }?;
         match catalog.table_by_name(self.table().name()).filter(|it| it.loading.is_some()) {
             Some(table) => Err(self.refused(&Refusal::TableNotFound { name: table.name.clone() })),
@@ -140,6 +149,7 @@ impl Alteration {
             Self::UntagResource(input) => input.refused(refusal),
             Self::ResourcePolicy(change) => change.refused(refusal),
             Self::Scaling(input) => input.refused(refusal),
+            Self::Kinesis(input) => input.refused(refusal),
         }
     }
 
@@ -151,6 +161,7 @@ impl Alteration {
             Self::TagResource(_) | Self::UntagResource(_) => Reply::Tagged,
             Self::ResourcePolicy(change) => change.reply(table.before.as_deref(), &table.table),
             Self::Scaling(input) => input.reply(service),
+            Self::Kinesis(input) => input.reply(),
         }
     }
 }

@@ -18,8 +18,6 @@ pub enum DisabledOperation {
     DescribeContributorInsights,
     /// ListContributorInsights.
     ListContributorInsights,
-    /// DescribeKinesisStreamingDestination.
-    DescribeKinesisStreamingDestination,
     /// DescribeGlobalTable.
     DescribeGlobalTable,
     /// DescribeGlobalTableSettings.
@@ -76,8 +74,6 @@ impl Shape for Members {
 pub enum Input {
     /// DescribeContributorInsights, of a table or its index.
     Insights(TableReference, Option<String>),
-    /// DescribeKinesisStreamingDestination.
-    Kinesis(TableReference),
     /// DescribeTableReplicaAutoScaling.
     ReplicaScaling(TableReference),
     /// DescribeGlobalTable, with the name.
@@ -104,9 +100,6 @@ impl Input {
                 violations.at_most("maxResults", it.most.unwrap_or(1), 100);
                 let table = it.table.map(|table| TableReference::of_tables(Some(table)));
                 Self::List("ContributorInsightsSummaries", table.transpose()?)
-            }
-            DisabledOperation::DescribeKinesisStreamingDestination => {
-                Self::Kinesis(TableReference::of_tables(it.table)?)
             }
             DisabledOperation::DescribeGlobalTable => {
                 Self::GlobalTable(global_table(&mut violations, it.global_table))
@@ -145,7 +138,7 @@ impl Input {
     pub(crate) fn resource(&self) -> Resource<'_> {
         match self {
             Self::Insights(table, index) => Resource::of_page(table.name(), index.as_deref()),
-            Self::Kinesis(table) | Self::ReplicaScaling(table) => Resource::Table(table.name()),
+            Self::ReplicaScaling(table) => Resource::Table(table.name()),
             Self::GlobalTable(_)
             | Self::GlobalTableSettings(_)
             | Self::BulkOperation(_)
@@ -174,13 +167,6 @@ impl Input {
                     body.member("TableName").text(&table.name);
                     index.iter().for_each(|index| body.member("IndexName").text(index));
                     body.member("ContributorInsightsStatus").text("DISABLED");
-                }))
-            }
-            Self::Kinesis(table) => {
-                let table = existing(table)?;
-                Ok(Reply::object(|body| {
-                    body.member("TableName").text(&table.name);
-                    body.member("KinesisDataStreamDestinations").array(|_| {});
                 }))
             }
             Self::ReplicaScaling(table) => Err(match find(table)?.and_then(|it| it.global()) {

@@ -40,6 +40,7 @@ mod global_index;
 mod index_keys;
 mod items;
 mod keys;
+pub mod kinesis;
 mod legacy;
 pub mod list_tables;
 pub mod list_tags_of_resource;
@@ -126,6 +127,10 @@ pub enum Operation {
     GetResourcePolicy,
     /// DeleteResourcePolicy.
     DeleteResourcePolicy,
+    /// An operation that changes a destination in Kinesis.
+    Kinesis(kinesis::KinesisOperation),
+    /// DescribeKinesisStreamingDestination.
+    DescribeKinesisStreamingDestination,
     /// UpdateTimeToLive.
     UpdateTimeToLive,
     /// DescribeTimeToLive.
@@ -631,11 +636,32 @@ pub const OPERATIONS: &[OperationSpec] = &[
         action: "dynamodb:ListContributorInsights",
     },
     OperationSpec {
-        operation: Operation::Disabled(DisabledOperation::DescribeKinesisStreamingDestination),
+        operation: Operation::DescribeKinesisStreamingDestination,
         service: Service::DynamoDb,
         name: "DescribeKinesisStreamingDestination",
         kind: Kind::Control,
         action: "dynamodb:DescribeKinesisStreamingDestination",
+    },
+    OperationSpec {
+        operation: Operation::Kinesis(kinesis::KinesisOperation::Enable),
+        service: Service::DynamoDb,
+        name: "EnableKinesisStreamingDestination",
+        kind: Kind::Control,
+        action: "dynamodb:EnableKinesisStreamingDestination",
+    },
+    OperationSpec {
+        operation: Operation::Kinesis(kinesis::KinesisOperation::Update),
+        service: Service::DynamoDb,
+        name: "UpdateKinesisStreamingDestination",
+        kind: Kind::Control,
+        action: "dynamodb:UpdateKinesisStreamingDestination",
+    },
+    OperationSpec {
+        operation: Operation::Kinesis(kinesis::KinesisOperation::Disable),
+        service: Service::DynamoDb,
+        name: "DisableKinesisStreamingDestination",
+        kind: Kind::Control,
+        action: "dynamodb:DisableKinesisStreamingDestination",
     },
     OperationSpec {
         operation: Operation::Disabled(DisabledOperation::DescribeGlobalTable),

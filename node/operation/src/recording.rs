@@ -11,7 +11,7 @@ pub struct Recording<'a> {
     schema: &'a KeySchema,
     indexes: &'a [GlobalIndex],
     whole: WholeImages,
-    is_archived: bool,
+    needs_stream: bool,
     is_by_service: bool,
 }
 
@@ -42,7 +42,8 @@ impl<'t> Recording<'t> {
         };
         let whole = table.readers().filter_map(Reader::images).reduce(either)?;
         let (schema, indexes) = (&table.key_schema, table.global_indexes.as_slice());
-        Some(Self { schema, indexes, whole, is_archived: table.archiving.is_some(), is_by_service })
+        let needs_stream = table.readers().all(Reader::needs_stream);
+        Some(Self { schema, indexes, whole, needs_stream, is_by_service })
     }
 
     /// How a write of this table is recorded where only a stream reads it, one with this view.
@@ -51,7 +52,7 @@ impl<'t> Recording<'t> {
             schema: &table.key_schema,
             indexes: &[],
             whole: WholeImages { old: view.shows_old(), new: view.shows_new() },
-            is_archived: false,
+            needs_stream: true,
             is_by_service,
         }
     }
@@ -61,9 +62,9 @@ impl<'t> Recording<'t> {
         self.is_by_service
     }
 
-    /// Whether the archive reads it.
-    pub fn is_for_archive(&self) -> bool {
-        self.is_archived
+    /// Whether nothing reads it unless the partition has an open shard.
+    pub fn needs_stream(&self) -> bool {
+        self.needs_stream
     }
 
     /// Whether global indexes read it.

@@ -78,6 +78,7 @@ pub(crate) fn error(refusal: &Refusal) -> ApiError {
         | Refusal::AccessKeyChanged
         | Refusal::Policy(_)
         | Refusal::Job(_)
+        | Refusal::Trigger(_)
         | Refusal::Node(_)
         | Refusal::Replicas(_)
         | Refusal::Scaling(_)

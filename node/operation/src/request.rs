@@ -63,6 +63,12 @@ impl Request {
                 let input = update_table::Input::parse(body)?;
                 Self::Alter(Alteration::UpdateTable(input.into()))
             }
+            Operation::Kinesis(operation) => Self::Alter(Alteration::Kinesis(
+                crate::kinesis::Change::parse(operation, body)?.into(),
+            )),
+            Operation::DescribeKinesisStreamingDestination => {
+                Self::Look(Look::Kinesis(crate::kinesis::Describe::parse(body)?))
+            }
             Operation::UpdateTimeToLive => {
                 let input = update_time_to_live::Input::parse(body)?;
                 Self::Alter(Alteration::UpdateTimeToLive(input.into()))

@@ -23,7 +23,9 @@ use crate::{ReadCommand, ServiceInfo};
 pub use describe_stream::DescribeStream;
 pub use get_records::GetRecords;
 pub use get_shard_iterator::GetShardIterator;
+pub use names::shard_id;
 pub(crate) use names::{StreamReference, label};
+pub use record::Event;
 
 /// Characters of a shard's id.
 const SHARD_ID_CHARS: (usize, usize) = (28, 65);

@@ -34,13 +34,10 @@ const TAGGING: &[&str] = &[
 const DYNAMODB: &[&str] = &[
     "CancelBulkOperation",
     "CreateGlobalTable",
-    "DisableKinesisStreamingDestination",
-    "EnableKinesisStreamingDestination",
     "SearchVectors",
     "StartBulkPutItems",
     "UpdateContributorInsights",
     "UpdateGlobalTable",
     "UpdateGlobalTableSettings",
-    "UpdateKinesisStreamingDestination",
     "UpdateTableReplicaAutoScaling",
 ];

@@ -46,6 +46,7 @@ mod snapshot;
 pub mod split;
 mod tail;
 pub mod tombstones;
+pub mod trigger;
 mod trim;
 pub mod watches;
 

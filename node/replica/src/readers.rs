@@ -7,7 +7,7 @@ use stator_store::{ReadView, Result, cursor, keys};
 use crate::archive::notes::Notes;
 use crate::entry::Effect;
 use crate::split::SplitRequest;
-use crate::{ReplicaHandle, feed, shipping};
+use crate::{ReplicaHandle, feed, shipping, trigger};
 
 /// After every moment.
 pub(crate) const END: Timestamp = Timestamp::from_bits(u64::MAX);
@@ -29,7 +29,7 @@ pub(crate) enum Retention {
 pub(crate) const fn retention(reader: Reader<'_>) -> Retention {
     match reader {
         Reader::Index(_) => Retention::UntilRead,
-        Reader::Archive(_) | Reader::Regions => Retention::UntilReadOrExpired,
+        Reader::Archive(_) | Reader::Regions | Reader::Trigger(_) => Retention::UntilReadOrExpired,
         Reader::Stream(_) => Retention::UntilExpired,
     }
 }
@@ -38,7 +38,7 @@ pub(crate) const fn retention(reader: Reader<'_>) -> Retention {
 pub(crate) const fn reads_again(reader: Reader<'_>) -> bool {
     match reader {
         Reader::Regions => true,
-        Reader::Stream(_) | Reader::Index(_) | Reader::Archive(_) => false,
+        Reader::Stream(_) | Reader::Index(_) | Reader::Archive(_) | Reader::Trigger(_) => false,
     }
 }
 
@@ -58,19 +58,27 @@ pub(crate) fn position(
             progress.map(|it| it.until).unwrap_or_default()
         }
         Reader::Regions => shipping::noted_by_all(view, handle, table)?,
+        Reader::Trigger(it) => trigger::position(view, handle, it)?,
     })
 }
 
-/// The note by which it finds that records up to a moment are deleted, if it needs one.
-pub(crate) fn gap(reader: Reader<'_>, partition: PartitionId, until: Timestamp) -> Option<Effect> {
-    match reader {
+/// The note by which it finds that the records with these keys are deleted, if it needs one.
+pub(crate) fn gap(
+    reader: Reader<'_>,
+    view: &dyn ReadView,
+    handle: &ReplicaHandle,
+    deleted: &[Bytes],
+) -> Result<Option<Effect>> {
+    let (partition, until) = (handle.partition(), handle.forgotten());
+    Ok(match reader {
         // An index misses none. The iterator of a stream is compared with what is left.
         Reader::Index(_) | Reader::Stream(_) => None,
         Reader::Archive(_) if planted!(GapNotNoted) => None,
         Reader::Archive(archiving) => Some(Notes::new(partition, archiving).set_lost(until)),
         Reader::Regions if planted!(NoCopyAfterGap) => None,
         Reader::Regions => Some(set_cursor(partition, DELETED, until)),
-    }
+        Reader::Trigger(it) => trigger::count_lost(view, handle, it, deleted)?,
+    })
 }
 
 /// Adds to a split what the child inherits of it.
@@ -92,6 +100,8 @@ pub(crate) fn inherit(
         }
         // The split itself begins a shard. The positions of regions are records of passes, which are all copied.
         Reader::Stream(_) | Reader::Regions => {}
+        // The child begins with its first record, once the parent has come to the split.
+        Reader::Trigger(_) => {}
     }
     Ok(())
 }

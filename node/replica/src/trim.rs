@@ -3,7 +3,7 @@
 //! A record is deleted once no stream shows it any more and all indexes have applied it, and the archive has it. If a stream still
 //! shows it, the parts that only the others needed are deleted then. The archive is waited for as long as a stream shows a record. If a
 //! disk is nearly full, the oldest records are deleted early: readers of the stream get an error that some are missing, the archive
-//! has a gap, and another region that lacks them gets a new copy.
+//! has a gap, a trigger counts them as lost, and another region that lacks them gets a new copy.
 
 use std::ops::{Bound, Range};
 
@@ -23,7 +23,7 @@ use crate::entry::{Effect, STEP_BYTES};
 use crate::event::Upkeep;
 use crate::readers::Retention::{self, UntilExpired, UntilRead, UntilReadOrExpired};
 use crate::readers::{self, DELETED, END};
-use crate::{ReplicaHandle, feed};
+use crate::{ReplicaHandle, feed, trigger};
 
 /// Records that are deleted early at one time, at most: the deletions are one entry of the log.
 const RELIEVED: usize = 25_000;
@@ -103,15 +103,15 @@ impl<'a> Look<'a> {
     }
 
     /// Deletes these keys. Which records are needed depends on the version of the table: a partition with another version is left alone.
-    fn delete(&self, keys: Vec<Bytes>, not_before: UnixMillis) -> Upkeep {
+    fn delete(&self, keys: Vec<Bytes>, not_before: UnixMillis) -> Result<Upkeep, Error> {
         // IMPORTANT: in the same entry. The archive and other regions must not take what is left for all that there was.
         let is_record = |key: &Bytes| key.first() == Some(&(KeyKind::ChangeRecord as u8));
         let readers =
             keys.iter().any(is_record).then(|| self.table.readers()).into_iter().flatten();
-        let (partition, until) = (self.handle.partition(), self.handle.forgotten());
-        let gaps = readers.filter_map(|reader| readers::gap(reader, partition, until));
+        let gaps = readers.map(|reader| readers::gap(reader, &*self.view, self.handle, &keys));
+        let gaps: Vec<_> = gaps.collect::<Result<_, _>>()?;
         let effects = keys.into_iter().map(|key| Effect { key, value: None });
-        self.upkeep(effects.chain(gaps).collect(), not_before)
+        Ok(self.upkeep(effects.chain(gaps.into_iter().flatten()).collect(), not_before))
     }
 
     fn upkeep(&self, effects: Vec<Effect>, not_before: UnixMillis) -> Upkeep {
@@ -150,6 +150,7 @@ pub fn outdated(
     let mut found = look.first(until, most)?;
     forget_up_to(handle, &found)?;
     found.extend(feed::leftovers(&*look.view, handle, table)?);
+    found.extend(trigger::leftovers(&*look.view, handle, table)?);
     found.extend(notes::leftovers(&*look.view, look.place(), table.archiving)?);
     if found.len() < most {
         let (partition, tablet) = look.place();
@@ -159,7 +160,7 @@ pub fn outdated(
             gone.map(|shard| Bytes::copy_from_slice(&keys::shard_key(partition, shard.started))),
         );
     }
-    Ok((!found.is_empty()).then(|| look.delete(found, at)))
+    (!found.is_empty()).then(|| look.delete(found, at)).transpose()
 }
 
 /// Deletes the oldest records early, because a disk is nearly full: one `part`th of the time that they cover, as far as all
@@ -188,7 +189,7 @@ pub fn relieve(
     let until = Timestamp::from_bits(first + applied.bits().saturating_sub(first) / part.max(1));
     let found = look.first(until, RELIEVED)?;
     let last = forget_up_to(handle, &found)?;
-    let mut upkeep = look.delete(found, UnixMillis::default());
+    let mut upkeep = look.delete(found, UnixMillis::default())?;
     upkeep.effects.extend(last.map(|last| look.set(RELIEF, last)));
     Ok(Some(upkeep))
 }

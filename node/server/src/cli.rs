@@ -15,6 +15,7 @@ mod deleted_tables;
 mod recover;
 mod regions;
 mod sidecar;
+mod triggers;
 
 pub use access_key::{AccessKeyCommand, GrantOptions, TrustOptions};
 pub use admin::{Admin, AdminCommand};
@@ -25,6 +26,7 @@ pub use deleted_tables::DeletedTableCommand;
 pub use recover::Recover;
 pub use regions::RegionCommand;
 pub use sidecar::{Endpoint, Sidecar};
+pub use triggers::TriggerCommand;
 
 /// The data directory unless the command line names another.
 const DEFAULT_DATA: &str = "./stator-data";

@@ -19,6 +19,7 @@ mod scrub;
 mod show;
 mod target;
 mod tasks;
+mod triggers;
 
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -127,6 +128,7 @@ impl AdminCli {
                 let tables = self.client.tables().await?;
                 self.show(&tables, || show::tables(&tables.tables));
             }
+            AdminCommand::Trigger(command) => return self.trigger(command).await,
             AdminCommand::DeletedTable(command) => self.deleted_table(command).await?,
             AdminCommand::Partitions => {
                 let (partitions, nodes) =

@@ -20,6 +20,7 @@
 mod files;
 mod owners;
 mod plan;
+mod triggers;
 #[cfg(test)]
 mod verdicts;
 mod watch;
@@ -28,6 +29,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use stator_admin::triggers::TriggerManifest;
 use stator_admin::{DeclaredTable, Manifest, Remark};
 use stator_catalog::Command;
 use stator_coordinator::declared::new_table;
@@ -39,7 +41,7 @@ use stator_protocol::ApiError;
 pub use files::Error;
 pub use owners::Owners;
 
-use self::files::Files;
+use self::files::{Contents, Files};
 use self::plan::{Action, Mode, Reason, Succession, plan, succeed};
 use self::watch::Watch;
 use crate::node::{Node, PARTITIONS};
@@ -62,6 +64,9 @@ pub struct Manifests {
     current: Vec<Manifest>,
     /// Those whose tables are to be made so: all, or with [`Mode::Seed`] the new ones.
     wanted: Vec<Manifest>,
+    /// The triggers of the files, and those that were last declared from them.
+    triggers: Vec<TriggerManifest>,
+    declared: Vec<TriggerManifest>,
     /// Whether that came to its end, each table being as it should be or refused.
     settled: bool,
     /// What is wrong with the files now, so that it is logged once.
@@ -76,10 +81,20 @@ impl Manifests {
     pub fn read(paths: Vec<PathBuf>, seed_only: bool) -> Result<Self, Error> {
         let mode = if seed_only { Mode::Seed } else { Mode::Own };
         let files = Files::read(&paths)?;
-        let (current, remarks) = files.manifests()?;
+        let Contents { manifests: current, triggers, remarks } = files.manifests()?;
         log(&remarks);
         let wanted = current.clone();
-        Ok(Self { paths, mode, files, current, wanted, settled: false, problem: None })
+        Ok(Self {
+            paths,
+            mode,
+            files,
+            current,
+            wanted,
+            triggers,
+            declared: Vec::new(),
+            settled: false,
+            problem: None,
+        })
     }
 
     /// The tables, in the order of the files.
@@ -120,8 +135,8 @@ impl Manifests {
                 }
                 false
             }
-            Ok(Some((files, manifests))) => {
-                (self.files, self.problem) = (files, None);
+            Ok(Some((files, Contents { manifests, triggers, .. }))) => {
+                (self.files, self.triggers, self.problem) = (files, triggers, None);
                 self.succeed(manifests);
                 self.carry_out(nodes).await;
                 true
@@ -138,14 +153,14 @@ impl Manifests {
     }
 
     /// The files and what they say; `None` if that is what they said before.
-    fn read_again(&self) -> Result<Option<(Files, Vec<Manifest>)>, Error> {
+    fn read_again(&self) -> Result<Option<(Files, Contents)>, Error> {
         let files = self.files.read_again(&self.paths)?;
         if self.problem.is_none() && files == self.files {
             return Ok(None);
         }
-        let (manifests, remarks) = files.manifests()?;
-        log(&remarks);
-        Ok(Some((files, manifests)))
+        let contents = files.manifests()?;
+        log(&contents.remarks);
+        Ok(Some((files, contents)))
     }
 
     /// Puts other manifests in force.
@@ -202,9 +217,21 @@ impl Manifests {
             node.changed(NEWS_EVERY).await;
         };
         refused.iter().for_each(|(manifest, reason)| refuse(manifest, reason));
+        if let Some(node) = deciding(nodes) {
+            triggers::apply(node, &self.declared, &self.triggers).await;
+            self.declared.clone_from(&self.triggers);
+        }
         let (tables, refused) = (self.wanted.len(), refused.len());
         tracing::info!(tables, created, updated, refused, "manifests are carried out");
     }
+}
+
+/// The triggers in some files or folders, with their Secrets.
+///
+/// # Errors
+/// The first thing that is wrong with a file.
+pub(crate) fn triggers_in(paths: &[PathBuf]) -> Result<Vec<TriggerManifest>, Error> {
+    Ok(Files::read(paths)?.manifests()?.triggers)
 }
 
 /// Says what a person should know of files that are good.

@@ -17,6 +17,7 @@ mod statements;
 mod store;
 mod subscribers;
 mod tasks;
+mod triggers;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,6 +41,7 @@ pub(crate) use self::statements::StatementPlans;
 pub(crate) use self::store::StoreMetrics;
 pub(crate) use self::subscribers::register_subscribers;
 pub(crate) use self::tasks::TaskMetrics;
+pub(crate) use self::triggers::TriggerMetrics;
 use crate::slow::Slow;
 
 /// Upper bounds in seconds: from a cached read to the longest that a client waits.

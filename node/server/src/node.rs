@@ -60,7 +60,7 @@ use crate::lines::Lines;
 use crate::manifests::Owners;
 use crate::metrics::{
     ArchiveMetrics, Capacity, EncryptionMetrics, Metrics, NodeMetrics, RegionMetrics,
-    ReplicaMetrics, Replicas, StatementPlans, TaskMetrics, register_subscribers,
+    ReplicaMetrics, Replicas, StatementPlans, TaskMetrics, TriggerMetrics, register_subscribers,
 };
 use crate::regions::Dialler;
 use crate::{clock, peer, random};
@@ -266,6 +266,9 @@ impl Node {
         metrics.registry.register(Box::new(Replicas::new(look.clone())?))?;
         let archive_metrics =
             ArchiveMetrics::register(&metrics.registry, look.clone(), Arc::clone(&shared))?;
+        metrics
+            .registry
+            .register(Box::new(TriggerMetrics::new(look.clone(), Arc::clone(&shared))?))?;
         let region_metrics =
             RegionMetrics::register(&metrics.registry, look.clone(), Arc::clone(&shared))?;
         register_subscribers(&metrics.registry, &shared)?;

@@ -170,13 +170,18 @@ impl Ask {
         } else {
             KeyNumber(random.below(plan.keys))
         };
+        if plan.triggers.is_some() && *writes < 5 && random.chance(1, 2) {
+            return Self::Update { name, setting: Setting::Stream(true) };
+        }
         // Splits are to meet indexes that are being filled, and streams that begin or end.
-        if plan.splits.is_some() && random.chance(1, 8) {
+        if plan.splits.is_some() && random.chance(1, if plan.triggers.is_some() { 30 } else { 8 }) {
             let kind = if random.chance(2, 3) { Setting::Indexed } else { Setting::Stream };
             return Self::Update { name, setting: kind(random.chance(3, 4)) };
         }
         let erases = random.chance(plan.erases, 100);
-        match random.below(100) {
+        // Triggers need many writes.
+        let kinds = if plan.triggers.is_some() && random.chance(3, 4) { 48 } else { 100 };
+        match random.below(kinds) {
             drawn if erases || drawn < 42 => {
                 *writes += 1;
                 let target = (name, key, WriteNumber(*writes));

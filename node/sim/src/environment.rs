@@ -24,6 +24,7 @@ use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
 use stator_replica::{Event, Now, Published};
 use stator_store::{Engine, MemoryEngine};
+use stator_trigger::{Answer, Call, Target};
 
 use crate::owner::Statement;
 use crate::random::Random;
@@ -372,6 +373,17 @@ impl Environment for Surroundings {
         answer.and_then(Result::ok).ok_or_else(|| format!("{} does not answer", remote.region))
     }
 
+    async fn call(&self, target: &Arc<Target>, call: &Call) -> Answer {
+        let (answer, after) = self.tuning.receiver().call(target, call, &mut self.lock().random);
+        // The clock of this node may be fast.
+        self.sleep(after + after / 8).await;
+        answer
+    }
+
+    fn kinesis(&self) -> Option<(String, BTreeMap<String, String>)> {
+        None
+    }
+
     fn own_store(&self) -> Option<Arc<ObjectStore>> {
         self.stores.as_ref().map(|stores| stores.declared(DEFAULT_STORE))
     }
@@ -426,6 +438,7 @@ impl Environment for Surroundings {
             }
             Observation::IndexFed(_)
             | Observation::Conflict
+            | Observation::RecordsMissed { .. }
             | Observation::WriteInDoubt { .. }
             | Observation::Shipped(..)
             | Observation::MemberMoved { .. }

@@ -141,6 +141,7 @@ async fn serve(here: Arc<Surroundings>, from: NodeId, question: Rpc, bytes: Byte
         Rpc::Transactions => transactions::answer(here, &bytes).await,
         Rpc::Tasks => tasks::answer(here),
         Rpc::Scrub => scrub::answer(here, &bytes).await,
+        Rpc::Triggers => stator_coordinator::triggers::answer(here, &bytes).await,
         Rpc::Balance => balance::answer(here, &bytes),
         Rpc::Held => held::answer(here, &bytes),
         Rpc::Loads => loads::answer(here, &bytes),
@@ -164,6 +165,8 @@ pub struct OwnTask {
 /// For what a node does something by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Purpose {
+    /// An operator declares a trigger.
+    Declaring,
     /// A task of the list that servers run.
     Listed(Listed),
     /// Feeds arrive once more, long after they were sent.
@@ -223,6 +226,7 @@ impl Pace {
                 Self::Finite
             }
             Listed::Feed(..)
+            | Listed::Trigger(..)
             | Listed::Upload(_)
             | Listed::Housekeeping
             | Listed::DataKeys

@@ -27,6 +27,7 @@ pub mod splits;
 pub mod staleness;
 pub mod statistics;
 pub mod transactions;
+pub(crate) mod triggers;
 
 use std::collections::HashMap;
 

@@ -34,6 +34,7 @@ pub mod owner;
 pub mod plan;
 pub mod process;
 pub mod random;
+mod receiver;
 pub mod regions;
 pub mod run;
 pub mod sidecars;

@@ -39,6 +39,8 @@ pub struct Plan {
     pub busy: Option<BusyPlan>,
     /// A replica is found damaged in one of so many steps, if ever. Then nodes also scrub and balance.
     pub ailing: Option<u64>,
+    /// Whether tables get triggers.
+    pub triggers: Option<Triggers>,
     /// How often nodes die before the end.
     pub lives: u64,
     /// Steps of a life at most.
@@ -229,6 +231,15 @@ pub enum Doom {
     Store(u64),
 }
 
+/// How tables get triggers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Triggers {
+    /// One is declared once in so many steps.
+    pub every: u64,
+    /// That of their target.
+    pub max_concurrency: Option<u32>,
+}
+
 impl Plan {
     /// The same for a cluster that is used from outside: it has no clients of its own, and less goes wrong.
     fn without_clients(self, random: &mut Random) -> Self {
@@ -288,6 +299,7 @@ impl Plan {
             splits: random.chance(1, 2).then(|| random.within(30, 200)),
             busy: None,
             ailing: None,
+            triggers: None,
             steer: None,
             views: 0,
             archive: None,
@@ -336,6 +348,18 @@ impl Plan {
             greeted_at_once,
             ..plan
         }
+    }
+
+    /// A cluster whose partitions split, and whose tables have triggers.
+    pub fn triggering_cluster(seed: u64) -> Self {
+        let plan =
+            if seed.is_multiple_of(4) { Self::cluster(seed) } else { Self::plain_cluster(seed) };
+        let triggers = Triggers {
+            every: 100 + seed % 7 * 100,
+            max_concurrency: seed.is_multiple_of(3).then_some(1),
+        };
+        let (splits, steps) = (Some(600 + seed % 5 * 600), plan.steps * 2);
+        Self { formed: true, conditions: 10, splits, steps, triggers: Some(triggers), ..plan }
     }
 
     /// That of [`cluster`](Self::cluster) without transactions.

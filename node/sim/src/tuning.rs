@@ -1,6 +1,7 @@
 //! How the nodes of a run are set. That changes as the run comes to rest.
 
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use stator_catalog::balance::Floors;
@@ -11,6 +12,7 @@ use stator_coordinator::{
 use stator_replica::STALENESS;
 
 use crate::plan::Plan;
+use crate::receiver::Receiver;
 
 /// Longer than any run, however its clocks jump.
 pub const FOR_EVER: Duration = Duration::from_secs(10_000 * 60 * 60);
@@ -45,6 +47,7 @@ pub struct Tuning {
     last: Settings,
     is_calm: AtomicBool,
     is_last: AtomicBool,
+    receiver: Mutex<Receiver>,
 }
 
 impl Tuning {
@@ -64,6 +67,9 @@ impl Tuning {
             troubled.intervals.load = Duration::from_millis(500);
             troubled.balance_floors.bytes = 20.0;
         }
+        if plan.triggers.is_some() {
+            troubled.changes_kept = FOR_EVER;
+        }
         let mut calm = troubled;
         if let Some(plan) = plan.archive {
             troubled.changes_kept = plan.changes_kept.unwrap_or(FOR_EVER);
@@ -77,13 +83,19 @@ impl Tuning {
         }
         let mut last = calm;
         last.transactions.kept = Duration::ZERO;
-        let (is_calm, is_last) = Default::default();
-        Self { troubled, calm, last, is_calm, is_last }
+        let (is_calm, is_last, receiver) = Default::default();
+        Self { troubled, calm, last, is_calm, is_last, receiver }
+    }
+
+    /// The targets of triggers.
+    pub(crate) fn receiver(&self) -> MutexGuard<'_, Receiver> {
+        self.receiver.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Whether nothing goes wrong from now on.
     pub fn set_calm(&self, is_calm: bool) {
         self.is_calm.store(is_calm, Ordering::Relaxed);
+        self.receiver().is_troubled = !is_calm;
     }
 
     /// No transaction writes any more, and nothing of one is on its way: rows need not be kept.

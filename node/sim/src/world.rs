@@ -22,12 +22,14 @@ mod rest;
 mod short;
 mod summary;
 mod transactions;
+mod triggers;
 mod trouble;
 mod turns;
 mod weights;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use stator_model::{NodeId, UnixMillis};
 use stator_operation::feed::Feed;
@@ -214,6 +216,7 @@ impl<'a> World<'a> {
 
     /// Tells the nodes and the bucket how late it is.
     fn set_times(&self) {
+        self.tuning.receiver().now = Duration::from_millis(self.time);
         self.nodes.iter().for_each(|node| node.set_time(self.time));
         self.archived.iter().for_each(|it| it.stores.bucket.set_time(self.time));
     }
@@ -253,6 +256,7 @@ impl<'a> World<'a> {
             self.trouble_archive()?;
             self.ask_for_job();
             self.ail();
+            self.declare_trigger();
             let turn = self.draw_turn();
             match self.take_turn(turn, true) {
                 Ok(()) => self.stopped_if_hit()?,

@@ -31,7 +31,7 @@ them, never a release. `make planted` arms one after the other and runs the simu
 
 The last column names the run and its seed: a single node, a cluster, nodes that are forming a cluster, the units of a
 table, clusters in several regions, or a cluster with sidecars.
-`archived` runs have archived tables, `busy` runs also exports, imports and all periodic tasks, `ailing` runs damage, scrubs and balancing, `contended` runs little but transactions, and `plain` runs no transactions.
+`archived` runs have archived tables, `busy` runs also exports, imports and all periodic tasks, `ailing` runs damage, scrubs and balancing, `triggering` runs triggers, `contended` runs little but transactions, and `plain` runs no transactions.
 `stopped` means that the node ended itself, by a check of its own, although nothing had failed; `panic` that an
 assertion in it did not hold; `replies` that a client got what cannot be; `forming` that there were two clusters, or
 none; `units` that a table got too many, or too few. Every other check is explained in the file of its name in
@@ -57,13 +57,14 @@ enum World {
     BusyNode,
     BusyCluster,
     AilingCluster,
+    TriggeringCluster,
     Regions,
     Sidecars,
 }
 
 impl World {
     /// All of them; those first that take least.
-    const ALL: [Self; 15] = [
+    const ALL: [Self; 16] = [
         Self::Forming,
         Self::Units,
         Self::Node,
@@ -73,6 +74,7 @@ impl World {
         Self::BusyNode,
         Self::BusyCluster,
         Self::AilingCluster,
+        Self::TriggeringCluster,
         Self::ContendedNode,
         Self::ContendedCluster,
         Self::PlainNode,
@@ -96,6 +98,7 @@ impl World {
             Self::BusyNode => "busy-node",
             Self::BusyCluster => "busy-cluster",
             Self::AilingCluster => "ailing-cluster",
+            Self::TriggeringCluster => "triggering-cluster",
             Self::Regions => "regions",
             Self::Sidecars => "sidecars",
         }
@@ -115,6 +118,7 @@ impl World {
             Self::BusyNode => Some(Plan::busy(seed)),
             Self::BusyCluster => Some(Plan::busy_cluster(seed)),
             Self::AilingCluster => Some(Plan::ailing_cluster(seed)),
+            Self::TriggeringCluster => Some(Plan::triggering_cluster(seed)),
         }
     }
 }

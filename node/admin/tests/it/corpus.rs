@@ -30,7 +30,7 @@ fn list(folder: &str) -> Vec<String> {
 
 fn verdict(file: &str) -> Result<String, String> {
     let bytes = std::fs::read(testdata().join(file)).expect("a file of the corpus");
-    let File { manifests, remarks } = read(file, &bytes).map_err(|error| error.to_string())?;
+    let File { manifests, remarks, .. } = read(file, &bytes).map_err(|error| error.to_string())?;
     check_unique(&manifests).map_err(|error| error.to_string())?;
     let remarks = remarks.iter().map(|it| format!("{}: {}", it.place, it.text));
     let lines: Vec<String> = manifests.iter().map(describe).chain(remarks).collect();

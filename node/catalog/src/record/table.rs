@@ -18,6 +18,7 @@ mod parts;
 mod replication;
 mod scaling;
 mod settings;
+mod triggers;
 
 pub(crate) use settings::level_of as level_of_settings;
 
@@ -80,6 +81,9 @@ struct Table {
     /// From [`FeatureLevel::STREAMS_OF_DELETED_TABLES`] on.
     #[prost(message, optional, tag = "21")]
     remains: Option<Deleted>,
+    /// From [`FeatureLevel::TRIGGERS`] on.
+    #[prost(message, optional, tag = "22")]
+    triggers: Option<triggers::All>,
 }
 
 #[derive(Clone, Copy, PartialEq, prost::Message)]
@@ -135,6 +139,7 @@ fn message(table: &TableDescription) -> Table {
         restored: table.restored.as_deref().map(Into::into),
         replication: table.replication.as_deref().map(Into::into),
         remains: table.remains.map(|_| Deleted { at: table.deleted().map(|at| at.0) }),
+        triggers: triggers::message(&table.triggers),
         owner: match &table.owner {
             TableOwner::Api => None,
             TableOwner::Object(object) => Some(parts::Owner { object: Some(object.clone()) }),
@@ -194,6 +199,7 @@ fn table(id: TableId, message: Table) -> Result<TableDescription, Error> {
         restored: restored.transpose()?.map(Arc::new),
         replication: replication.transpose()?.map(Arc::new),
         remains: message.remains.map(remains),
+        triggers: message.triggers.unwrap_or_default().triggers().ok_or(invalid("triggers"))?,
         billing: parts::billing(message.provisioned),
         owner: match message.owner {
             None => TableOwner::Api,

@@ -125,6 +125,7 @@ pub(super) fn refused(refusal: &Refusal) -> Failure {
         Refusal::TableInUse { .. }
         | Refusal::TableNotFound { .. }
         | Refusal::AccessKeyChanged
+        | Refusal::Trigger(stator_catalog::TriggerRefusal::Stale)
         | Refusal::Region(RegionRefusal::Stale | RegionRefusal::UnderWay)
         | Refusal::Index(IndexRefusal::UnderWay) => (Reason::UnderWay, ": try again"),
         Refusal::NotOwner { owner: TableOwner::Api, .. } => {
@@ -161,6 +162,7 @@ pub(super) fn refused(refusal: &Refusal) -> Failure {
         | Refusal::TooManyAccessKeys
         | Refusal::Archive(_)
         | Refusal::Job(_)
+        | Refusal::Trigger(_)
         | Refusal::Region(_)
         | Refusal::NoPlace => (Reason::Conflict, ""),
     };

@@ -9,7 +9,7 @@ use stator_admin::api::{
     Command, DeclareTable, KeyChange, NewAccessKey, ReleaseTable, ScaleUnits, SecretKey,
 };
 
-use super::{ArchiveOrder, RegionOrder};
+use super::{ArchiveOrder, RegionOrder, TriggerOrder};
 use crate::base::orders::NodeOrder;
 
 /// See the module.
@@ -34,6 +34,8 @@ pub enum Order {
     Backups(ArchiveOrder),
     /// Something about remote clusters, or the replicas of a table.
     Regions(RegionOrder),
+    /// Something about a trigger.
+    Triggers(TriggerOrder),
     /// What a task of a node asks for.
     #[serde(untagged)]
     Node(NodeOrder),
@@ -76,6 +78,7 @@ impl fmt::Display for Order {
             Self::DeleteAccessKey(id) => write!(f, "access key {id:?} is to be accepted no more"),
             Self::Backups(order) => order.fmt(f),
             Self::Regions(order) => order.fmt(f),
+            Self::Triggers(order) => order.fmt(f),
             Self::Node(order) => write!(f, "{order:?}"),
             Self::Command(command) => write!(f, "{command:?}"),
         }

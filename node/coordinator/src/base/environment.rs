@@ -1,5 +1,6 @@
 //! Where coordination runs.
 
+use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 use std::pin::pin;
 use std::sync::Arc;
@@ -14,6 +15,7 @@ use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
 use stator_replica::{Event, Published};
 use stator_store::Engine;
+use stator_trigger::{Answer, Call, Target};
 
 use crate::{Observation, Settings, Shared};
 
@@ -101,6 +103,11 @@ pub trait Environment: Send + Sync + 'static {
         limit: Duration,
     ) -> impl Future<Output = Result<Bytes, String>> + Send;
 
+    /// Calls the target of a trigger, for as long as that takes.
+    fn call(&self, target: &Arc<Target>, call: &Call) -> impl Future<Output = Answer> + Send;
+    /// Where the streams of Kinesis are that clients may enable, and the entries of a Secret for them; `None` if an operator has named no place.
+    fn kinesis(&self) -> Option<(String, BTreeMap<String, String>)>;
+
     /// The default object store that the node was started with. One of the catalog takes its place.
     fn own_store(&self) -> Option<Arc<ObjectStore>>;
     /// The client of an object store. Sends no request.
@@ -166,6 +173,8 @@ pub enum Rpc {
     Scrub,
     /// For its disk and its replicas, or for the plan of the balancer.
     Balance,
+    /// For a lease on a target, the position of a trigger, or the status of all.
+    Triggers,
 }
 
 /// There is no answer.

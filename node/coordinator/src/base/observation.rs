@@ -7,6 +7,15 @@ use stator_model::{BackupId, NodeId, PartitionId, Phase, Timestamp, UnixMillis};
 /// What is worth a line of the log, or counts.
 #[derive(Clone, Debug)]
 pub enum Observation {
+    /// Records of a trigger were given up, or deleted before it had read them.
+    RecordsMissed {
+        /// Its name.
+        trigger: String,
+        /// How many.
+        count: u64,
+        /// What became of them, and why.
+        what: String,
+    },
     /// A read was answered by a replica that does not lead.
     ReadAtFollower,
     /// An index has what was changed so long ago.

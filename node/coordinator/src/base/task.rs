@@ -2,7 +2,7 @@
 
 use stator_catalog::Catalog;
 use stator_model::transfer::JobId;
-use stator_model::{BackupId, PartitionId, RegionId, TableId};
+use stator_model::{BackupId, DescriptionVersion, PartitionId, RegionId, TableId};
 
 /// A node runs each at most once at a time. Most go on for as long as the node leads what they are about.
 #[derive(
@@ -56,6 +56,8 @@ pub enum Task {
     Scrub,
     /// Moves leaders and replicas by bytes and load.
     Balance,
+    /// Delivers the changes of a partition for the trigger that began with this version of the table.
+    Trigger(PartitionId, DescriptionVersion),
 }
 
 /// Where a task runs on a server.
@@ -69,11 +71,14 @@ pub enum Thread {
     Archive,
     /// On that of exports and imports, so that they delay no upload.
     Transfer,
+    /// On that of triggers, which encodes their records.
+    Triggers,
 }
 
 impl Thread {
     /// All of them.
-    pub const ALL: [Self; 4] = [Self::Requests, Self::Upkeep, Self::Archive, Self::Transfer];
+    pub const ALL: [Self; 5] =
+        [Self::Requests, Self::Upkeep, Self::Archive, Self::Transfer, Self::Triggers];
 }
 
 impl Task {
@@ -94,6 +99,10 @@ impl Task {
                 Some(partition) => format!("{} {id}", table(partition.table)),
                 None => id.to_string(),
             },
+            Self::Trigger(id, since) => {
+                let table = catalog.partition(id).and_then(|it| catalog.table(&it.table));
+                format!("{} {id}", table.map(|it| it.trigger_name(since)).unwrap_or_default())
+            }
             Self::Upload(id) | Self::Members(id) => table(id),
             Self::Backup(id) => id.to_string(),
             Self::Job(id) => catalog

@@ -121,7 +121,9 @@ impl Judge<'_> {
                     ReplicaUpdate::Delete(_) => self.plain("dynamodb:DeleteTableReplica", resource),
                 })
             }
-            Alteration::UpdateTimeToLive(_) => self.plain(action, resource),
+            Alteration::UpdateTimeToLive(_) | Alteration::Kinesis(_) => {
+                self.plain(action, resource)
+            }
             Alteration::TagResource(input) => self.tagging(action, resource, &input.tags),
             Alteration::UntagResource(input) => self.ask(
                 (action, Kind::Control),
@@ -173,6 +175,7 @@ fn of_target(target: &resource_policy::Target) -> Resource<'_> {
 fn of_look(look: &Look) -> Resource<'_> {
     match look {
         Look::Disabled(input) => input.resource(),
+        Look::Kinesis(input) => table(&input.0),
         Look::DescribeTimeToLive(input) => table(&input.table),
         Look::ListTagsOfResource(input) => table(&input.table),
         Look::GetResourcePolicy(target) => of_target(target),

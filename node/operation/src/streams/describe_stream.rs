@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use serde::de::MapAccess;
 use stator_catalog::Catalog;
-use stator_model::{PartitionId, Stream, TableDescription, TableStatus, UnixMillis};
+use stator_model::{PartitionId, Stream, TableDescription, TableStatus, Timestamp, UnixMillis};
 use stator_protocol::{ApiError, JsonKind, JsonWriter, Scope, Shape, parse, read_members};
 
-use super::names::{ShardId, StreamReference, sequence};
+use super::names::{ShardId, StreamReference};
 use super::{check_limit, check_shard_id, find, page_size};
 use crate::ServiceInfo;
 use crate::constraint::{Violations, invalid};
@@ -162,8 +162,8 @@ impl DescribeStream {
             let described = Described {
                 id: id.to_string(),
                 parent: shard.parent.map(|parent| ShardId::new(parent, of_parent).to_string()),
-                first: sequence(shard.started),
-                last: shard.ended.map(sequence),
+                first: Timestamp::sequence_number(shard.started),
+                last: shard.ended.map(Timestamp::sequence_number),
             };
             self.shards.push((id, described));
         }

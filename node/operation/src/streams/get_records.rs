@@ -163,7 +163,7 @@ impl Output {
             reply.member("Records").array(|list| {
                 for change in &self.changes.changes {
                     let (schema, view) = (&self.table.key_schema, self.stream.view);
-                    Record { change, schema, view, region: &self.region }.write(list);
+                    Record { change, schema, view, region: &self.region, source: None }.write(list);
                 }
             });
             if let Some(next) = &self.next {

@@ -6,7 +6,7 @@ use stator_model::{Shard, Stream, TableId, Timestamp, UnixMillis};
 use stator_protocol::{ApiError, JsonKind, JsonWriter, Moment, Scope, Shape, parse, read_members};
 
 use super::iterator::ShardIterator;
-use super::names::{ShardId, StreamReference, parse_sequence};
+use super::names::{ShardId, StreamReference};
 use super::{check_shard_id, find, oldest};
 use crate::ServiceInfo;
 use crate::constraint::{Violations, invalid};
@@ -191,7 +191,7 @@ impl GetShardIterator {
                 let is_in = |at: &Timestamp| {
                     *at >= shard.started && shard.ended.is_none_or(|ended| *at <= ended)
                 };
-                let at = parse_sequence(number).filter(is_in);
+                let at = Timestamp::of_sequence_number(number).filter(is_in);
                 let at =
                     at.ok_or_else(|| ApiError::validation("Invalid SequenceNumber for the shard"))?;
                 // That the shard itself began is no record, and never trimmed.

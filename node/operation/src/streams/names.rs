@@ -117,15 +117,9 @@ impl fmt::Display for ShardId {
     }
 }
 
-/// The sequence number of the write with this timestamp: 21 digits, the least that there may be.
-pub(super) fn sequence(at: Timestamp) -> String {
-    format!("1{:020}", at.bits())
-}
-
-/// The timestamp of the write with this sequence number; `None` if none has it.
-pub(super) fn parse_sequence(text: &str) -> Option<Timestamp> {
-    let at = Timestamp::from_bits(text.strip_prefix('1')?.parse().ok()?);
-    (sequence(at) == text).then_some(at)
+/// The id of the shard that this partition began then.
+pub fn shard_id(started: Timestamp, partition: PartitionId) -> String {
+    ShardId::new(started, partition).to_string()
 }
 
 #[cfg(test)]
@@ -166,12 +160,12 @@ mod tests {
             assert_eq!(ShardId::parse(wrong), None, "{wrong}");
         }
         let at = Timestamp::from_bits(u64::MAX);
-        assert_eq!(sequence(at), "118446744073709551615");
-        assert_eq!(parse_sequence(&sequence(at)), Some(at));
+        assert_eq!(Timestamp::sequence_number(at), "118446744073709551615");
+        assert_eq!(Timestamp::of_sequence_number(&Timestamp::sequence_number(at)), Some(at));
         for wrong in
             ["", "1", "000000000000000000000", "1184467440737095516150", "1+0000000000000000001"]
         {
-            assert_eq!(parse_sequence(wrong), None, "{wrong}");
+            assert_eq!(Timestamp::of_sequence_number(wrong), None, "{wrong}");
         }
     }
 }

@@ -3,7 +3,6 @@
 use stator_model::{Item, ItemView as _, KeySchema, StreamView, UnixMillis, to_item_of};
 use stator_protocol::JsonWriter;
 
-use super::names::sequence;
 use crate::read::LoggedChange;
 
 /// See the module.
@@ -12,10 +11,39 @@ pub(super) struct Record<'a> {
     pub(super) schema: &'a KeySchema,
     pub(super) view: StreamView,
     pub(super) region: &'a str,
+    /// The ARN of the stream, if the record is for a trigger. Lambda's events have it, and name the service in lower case.
+    pub(super) source: Option<&'a str>,
+}
+
+/// A record as it stands in an event of Lambda.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Event {
+    /// `eventID`.
+    pub id: u128,
+    /// `Keys`, in JSON.
+    pub key: Vec<u8>,
+    /// All of it, in JSON.
+    pub json: Vec<u8>,
+}
+
+impl Event {
+    /// The record of a change in the stream with this view and this ARN.
+    pub fn of(
+        change: &LoggedChange,
+        schema: &KeySchema,
+        (view, arn): (StreamView, &str),
+        region: &str,
+    ) -> Self {
+        let (mut json, mut key_json) = (JsonWriter::new(), JsonWriter::new());
+        let (id, key) = Record { change, schema, view, region, source: Some(arn) }.write(&mut json);
+        key_json.item(&key);
+        Self { id, key: key_json.into_bytes(), json: json.into_bytes() }
+    }
 }
 
 impl Record<'_> {
-    pub(super) fn write(&self, list: &mut JsonWriter) {
+    /// Returns its id and its key.
+    pub(super) fn write(&self, list: &mut JsonWriter) -> (u128, Item) {
         let LoggedChange { at, old, new, by_service } = self.change;
         let name = match (old, new) {
             (None, _) => "INSERT",
@@ -27,10 +55,11 @@ impl Record<'_> {
         let new = new.as_ref().filter(|_| self.view.shows_new());
         let images = old.into_iter().chain(new).map(|image| u64::from(image.size().0));
         let bytes = u64::from(key.size().0) + images.sum::<u64>();
-        let number = sequence(*at);
+        let number = at.sequence_number();
+        // Unique in the table, and the same whenever the record is read.
+        let id = event_id(&key, &number);
         list.object(|record| {
-            // Unique in the table, and the same whenever the record is read.
-            record.member("eventID").text(&format!("{:032x}", event_id(&key, &number)));
+            record.member("eventID").text(&format!("{id:032x}"));
             record.member("eventName").text(name);
             record.member("eventVersion").text("1.1");
             record.member("eventSource").text("aws:dynamodb");
@@ -50,12 +79,19 @@ impl Record<'_> {
                 change.member("StreamViewType").text(self.view.name());
             });
             if *by_service {
+                let names = if self.source.is_some() {
+                    ("type", "principalId")
+                } else {
+                    ("Type", "PrincipalId")
+                };
                 record.member("userIdentity").object(|identity| {
-                    identity.member("Type").text("Service");
-                    identity.member("PrincipalId").text("dynamodb.amazonaws.com");
+                    identity.member(names.0).text("Service");
+                    identity.member(names.1).text("dynamodb.amazonaws.com");
                 });
             }
+            self.source.into_iter().for_each(|arn| record.member("eventSourceARN").text(arn));
         });
+        (id, key)
     }
 
     fn key(&self) -> Item {

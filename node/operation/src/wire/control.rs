@@ -92,6 +92,7 @@ impl Operation {
             | Self::UpdateTable
             | Self::DeleteTable
             | Self::UpdateTimeToLive
+            | Self::Kinesis(_)
             | Self::UpdateContinuousBackups
             | Self::RestoreTableToPointInTime
             | Self::CreateBackup
@@ -108,6 +109,7 @@ impl Operation {
             | Self::GetResourcePolicy
             | Self::ListTagsOfResource
             | Self::DescribeTimeToLive
+            | Self::DescribeKinesisStreamingDestination
             | Self::DescribeContinuousBackups
             | Self::DescribeBackup
             | Self::ListBackups

@@ -94,7 +94,7 @@ pub(super) fn record(
     open: &mut Option<OpenShard>,
     writes: &mut WriteSet,
 ) -> u64 {
-    if open.is_none() && !recording.is_for_indexes() && !recording.is_for_archive() {
+    if open.is_none() && recording.needs_stream() {
         return 0;
     }
     if !regions.is_unchanged && is_unchanged(before, after) {

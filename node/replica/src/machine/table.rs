@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
+use stator_model::trigger::Start;
 use stator_model::{
     DescriptionVersion, Epoch, ItemSize, ItemView, KeyRange, LastWrite, LogIndex, NodeId,
     PartitionId, SharedItem, Stamp, TableDescription, TableId, Timestamp, UnixMillis, planted,
@@ -19,13 +20,13 @@ use super::changes::{self, ChangeLimits};
 use super::{Deferred, Draft, WriteQueue};
 use crate::entry::{IndexCount, Room, ShardCount, WriteSet};
 use crate::event::{Answer, NotDone, Upkeep, WriteRequest};
-use crate::expiry;
 use crate::feed::{self, FeedRequest};
 use crate::handle::ReplicaHandle;
 use crate::intents::Intents;
 use crate::lag::{IndexStatus, Late, Recorded};
 use crate::overlay::{Overlay, Seen};
 use crate::split::SplitRequest;
+use crate::{expiry, trigger};
 
 mod intents;
 mod regions;
@@ -55,24 +56,33 @@ pub(crate) struct TableMachine {
 }
 
 /// What a partition has to know of its table: it changes with the version.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Configuration {
     pub(crate) version: DescriptionVersion,
     /// The label of the stream that is enabled.
     pub(crate) stream: Option<UnixMillis>,
     /// All later writes get timestamps after this one.
     pub(crate) floor: Timestamp,
+    /// The versions with which triggers came that start at the latest.
+    pub(crate) latest: Vec<DescriptionVersion>,
 }
 
 impl Configuration {
     /// That of a deleted table: the last shard ends, and no command is taken any more.
-    pub(crate) const LAST: Self =
-        Self { version: DescriptionVersion::LAST, stream: None, floor: Timestamp::ZERO };
+    pub(crate) const LAST: Self = Self {
+        version: DescriptionVersion::LAST,
+        stream: None,
+        floor: Timestamp::ZERO,
+        latest: Vec::new(),
+    };
 
     /// What partitions of this table have to know.
     pub(crate) fn of(table: &TableDescription) -> Self {
         let floor = table.replication.as_ref().map_or(Timestamp::ZERO, |it| it.floor);
-        Self { version: table.version, stream: table.stream().map(|stream| stream.enabled), floor }
+        let latest = table.triggers.subscriptions().filter(|it| it.start == Start::Latest);
+        let (stream, latest) =
+            (table.stream().map(|it| it.enabled), latest.map(|it| it.since).collect());
+        Self { version: table.version, stream, floor, latest }
     }
 }
 
@@ -256,7 +266,11 @@ impl TableMachine {
         let wanted =
             self.wanted.take_if(|it| *it != Configuration::LAST || leading.intents.is_empty());
         if let Some(wanted) = wanted.filter(|wanted| wanted.version > leading.version) {
-            staged.configure(self.partition, wanted, now, &mut writes);
+            let new = wanted.latest.iter().filter(|since| **since > leading.version);
+            let begin =
+                |since: &_| trigger::set_position(self.partition, *since, leading.totals.highest);
+            writes.effects.extend(new.map(begin));
+            staged.configure(self.partition, &wanted, now, &mut writes);
             return Some(staged.draft(writes, deferred));
         }
         self.split.take_if(|request| !leading.may_split(request));
@@ -356,7 +370,7 @@ impl Staged {
     fn configure(
         &mut self,
         partition: PartitionId,
-        wanted: Configuration,
+        wanted: &Configuration,
         now: UnixMillis,
         writes: &mut WriteSet,
     ) {
@@ -366,7 +380,7 @@ impl Staged {
         if wanted.stream != self.totals.shard.map(|open| open.shard.stream) {
             self.begin_shard(partition, wanted.stream, now, writes);
         }
-        if wanted == Configuration::LAST {
+        if *wanted == Configuration::LAST {
             (self.totals.items, self.totals.bytes) = (0, 0);
             self.totals.local_indexes.iter_mut().for_each(|it| (it.entries, it.bytes) = (0, 0));
         }

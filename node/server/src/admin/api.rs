@@ -31,6 +31,7 @@ mod deleted_tables;
 #[cfg(test)]
 mod openapi;
 mod regions;
+mod triggers;
 
 /// The most bytes of a command.
 const BODY_BYTES: usize = 16 * 1024;
@@ -69,6 +70,7 @@ pub(super) fn router(
         .merge(archive::router())
         .merge(deleted_tables::router())
         .merge(regions::router())
+        .merge(triggers::router())
         .with_state(link)
 }
 

@@ -71,6 +71,9 @@ pub enum AdminCommand {
     /// List and purge the deleted tables whose streams can still be read
     #[command(subcommand)]
     DeletedTable(super::DeletedTableCommand),
+    /// Have changes of tables sent to services, functions, Kafka or Kinesis
+    #[command(subcommand)]
+    Trigger(super::TriggerCommand),
     /// List the partitions of tables, and where their replicas are
     Partitions,
     /// List the slowest requests that this node has answered in ten minutes, and where their time went

@@ -19,6 +19,10 @@ pub(super) enum Error {
     Request(#[from] RequestError),
     #[error(transparent)]
     Config(#[from] config::Error),
+    #[error("{}", crate::process::Chain(.0))]
+    Manifests(#[from] crate::manifests::Error),
+    #[error("the files have no Trigger")]
+    NoTrigger,
     #[error(transparent)]
     Tls(#[from] TlsError),
     #[error(transparent)]

@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use stator_admin::triggers::{Found, TriggerManifest};
 use stator_admin::{FILE_BYTES, Manifest, Remark, check_unique, read};
 
 /// Stands for standard input.
@@ -106,21 +107,31 @@ impl Files {
     ///
     /// # Errors
     /// The first thing that is wrong with one of them.
-    pub(super) fn manifests(&self) -> Result<(Vec<Manifest>, Vec<Remark>), Error> {
-        let (mut manifests, mut remarks) = (Vec::new(), Vec::new());
+    pub(super) fn manifests(&self) -> Result<Contents, Error> {
+        let (mut manifests, mut remarks, mut triggers) = (Vec::new(), Vec::new(), Found::default());
         for (path, bytes) in &self.0 {
             let name = path.to_string_lossy();
             let name = if name == STDIN { "standard input" } else { &name };
             let read = read(name, bytes)?;
             manifests.extend(read.manifests);
             remarks.extend(read.remarks);
+            triggers.extend(read.triggers);
             if manifests.len() > TABLES {
                 return Err(Error::TooManyTables { count: manifests.len() });
             }
         }
         check_unique(&manifests)?;
-        Ok((manifests, remarks))
+        let triggers = triggers.resolve()?;
+        triggers.iter().try_for_each(super::triggers::check)?;
+        Ok(Contents { manifests, triggers, remarks })
     }
+}
+
+/// What files say.
+pub(super) struct Contents {
+    pub(super) manifests: Vec<Manifest>,
+    pub(super) triggers: Vec<TriggerManifest>,
+    pub(super) remarks: Vec<Remark>,
 }
 
 /// The file itself, or the files of a folder, in byte order of their names.

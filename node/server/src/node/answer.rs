@@ -144,6 +144,7 @@ impl Answering {
             Rpc::Regions => regions::answer_node(&*self.node, from, bytes).await,
             Rpc::Tasks => tasks::answer(&*self.node),
             Rpc::Scrub => scrub::answer(&*self.node, &bytes).await,
+            Rpc::Triggers => stator_coordinator::triggers::answer(&*self.node, &bytes).await,
             Rpc::Balance => balance::answer(&*self.node, &bytes),
             Rpc::Held => held::answer(&*self.node, &bytes),
             Rpc::Loads => loads::answer(&*self.node, &bytes),

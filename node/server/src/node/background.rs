@@ -55,7 +55,7 @@ impl Node {
 }
 
 /// The threads of work that reads much, so that no request waits for it: one keeps the records of partitions in order, one is the
-/// archive's, and one does exports and imports.
+/// archive's, one does exports and imports, and one delivers for triggers.
 pub(super) struct Background(Vec<(oneshot::Sender<()>, thread::JoinHandle<()>)>);
 
 impl Background {
@@ -68,6 +68,7 @@ impl Background {
             ("upkeep", Thread::Upkeep),
             ("archive", Thread::Archive),
             ("transfer", Thread::Transfer),
+            ("triggers", Thread::Triggers),
         ];
         let start = |(name, thread)| spawn(name, &node.busy, Arc::clone(node).run_tasks(thread));
         threads.into_iter().map(start).collect::<io::Result<_>>().map(Self)

@@ -13,7 +13,7 @@ use stator_coordinator::Rpc;
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 10;
 
-const QUESTIONS: [Rpc; 17] = [
+const QUESTIONS: [Rpc; 18] = [
     Rpc::Write,
     Rpc::Read,
     Rpc::Control,
@@ -31,6 +31,7 @@ const QUESTIONS: [Rpc; 17] = [
     Rpc::Tasks,
     Rpc::Scrub,
     Rpc::Balance,
+    Rpc::Triggers,
 ];
 
 const fn code(question: Rpc) -> u8 {
@@ -52,6 +53,7 @@ const fn code(question: Rpc) -> u8 {
         Rpc::Tasks => 15,
         Rpc::Scrub => 16,
         Rpc::Balance => 17,
+        Rpc::Triggers => 18,
     }
 }
 

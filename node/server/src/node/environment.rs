@@ -1,5 +1,6 @@
 //! What the coordination of requests runs on here: the store, the core, clocks and the other nodes.
 
+use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
@@ -14,6 +15,8 @@ use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
 use stator_replica::{Event, Published};
 use stator_store::Engine;
+use stator_target::Clients;
+use stator_trigger::{Answer, Call, Target};
 
 use super::{Node, threads};
 use crate::regions::Kind;
@@ -136,6 +139,24 @@ impl Environment for Node {
         limit: Duration,
     ) -> Result<Bytes, String> {
         self.dial(remote, (Kind::Tables, &bytes), limit).await
+    }
+
+    fn call(&self, target: &Arc<Target>, call: &Call) -> impl Future<Output = Answer> + Send {
+        self.shared.state::<Clients>().call(target, call, clock::wall().0 / 1_000)
+    }
+
+    fn kinesis(&self) -> Option<(String, BTreeMap<String, String>)> {
+        let set = |name: &str| {
+            std::env::var(format!("STATOR_KINESIS_{name}")).ok().filter(|it| !it.is_empty())
+        };
+        let entry = |name| Some((format!("AWS_{name}"), set(name)?));
+        Some((
+            set("ENDPOINT")?,
+            ["ACCESS_KEY_ID", "SECRET_ACCESS_KEY", "SESSION_TOKEN"]
+                .into_iter()
+                .filter_map(entry)
+                .collect(),
+        ))
     }
 
     fn own_store(&self) -> Option<Arc<ObjectStore>> {
@@ -262,6 +283,14 @@ impl Environment for Node {
             Observation::Diverged(what) => {
                 tracing::error!("{what}");
                 self.metrics.diverged();
+            }
+            Observation::RecordsMissed { trigger, count, what } => {
+                tracing::warn!(
+                    trigger,
+                    count,
+                    what,
+                    "the target of a trigger has not got some records"
+                );
             }
             Observation::TaskFailed { task, why } => {
                 tracing::info!(task, why, "a task fails, and is retried");

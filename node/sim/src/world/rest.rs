@@ -169,6 +169,7 @@ impl World<'_> {
             && self.are_transactions_over()
             && self.is_all_repaired()
             && self.is_all_fed()
+            && self.is_all_delivered()
             && self.is_all_uploaded()
     }
 
@@ -320,6 +321,7 @@ impl World<'_> {
         let weighed =
             self.catalog_at(0).map_or(0, |it| it.partitions().filter(|it| it.is_weighed).count());
         self.summary.weighed = weighed as u64;
+        self.check_triggers()?;
         self.epochs.hold()?;
         replicas::hold(&self.sites())?;
         agreement::hold(&self.sites())

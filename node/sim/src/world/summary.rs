@@ -45,6 +45,8 @@ pub struct Summary {
     pub imports: u64,
     /// Replicas that were found damaged.
     pub damaged: u64,
+    /// Records that the targets of triggers have taken.
+    pub delivered: u64,
     /// Partitions that the balancer had weighed in the end.
     pub weighed: u64,
     /// Nodes that joined a cluster.

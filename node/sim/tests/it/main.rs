@@ -11,6 +11,7 @@ mod regions;
 mod seeds;
 mod short_lives;
 mod sidecars;
+mod triggers;
 mod units;
 
 /// What an environment variable says; nothing if it is absent.

@@ -80,6 +80,13 @@ fn list(it: &mut Description) {
     it.add::<Done>("put /v1/tables/{name}/replicas", "Has regions join a table, and leave it").with::<api::DeclareReplicas>();
     it.add::<api::DeletedTables>("get /v1/deleted-tables?after", "A page of the tables that are kept for their streams, after the one with this id");
     it.add::<Done>("delete /v1/deleted-tables/{id}", "Ends the streams of a deleted table; refused if there is none");
+    it.add::<api::trigger::Triggers>("get /v1/triggers", "All triggers, and the live destinations in Kinesis");
+    it.add::<api::trigger::Trigger>("get /v1/triggers/{name}", "A trigger, whose targets were just probed");
+    it.add::<Done>("put /v1/triggers/{name}", "Declares a trigger").with::<api::trigger::DeclareTrigger>();
+    it.add::<Done>("patch /v1/triggers/{name}", "Pauses, resumes or replays a trigger").with::<api::trigger::TriggerChange>();
+    it.add::<Done>("delete /v1/triggers/{name}", "Deletes a trigger, if there is one");
+    it.add::<api::trigger::Resend>("post /v1/triggers/{name}/resend", "Has this node send the failed batches of a trigger again");
+    it.add::<api::trigger::Resend>("get /v1/triggers/{name}/resend", "How far this node is with that");
     it.add::<api::Stores>("get /v1/object-stores", "All object stores, each just probed");
     it.add::<api::Store>("get /v1/object-stores/{name}", "An object store, just probed");
     it.add::<Done>("put /v1/object-stores/{name}", "Declares an object store").with::<api::DeclareStore>();

@@ -1,0 +1,70 @@
+//! The requests of the admin API about triggers.
+
+use axum::Router;
+use axum::extract::{Path, Request, State};
+use axum::response::Response;
+use axum::routing::get;
+use stator_coordinator::admin::{Order, TriggerOrder};
+use stator_coordinator::triggers::{self, resend};
+
+use super::{BODY_BYTES, NodeLink, answer, carry_out, have_done, node, refuse_pages};
+
+/// The most bytes of a declared trigger: two targets, each with certificates and a Secret.
+const TRIGGER_BYTES: usize = 256 * 1024;
+
+pub(super) fn router() -> Router<NodeLink> {
+    Router::new()
+        .route("/v1/triggers", get(list))
+        .route("/v1/triggers/{name}", get(show).put(declare).patch(change).delete(remove))
+        .route("/v1/triggers/{name}/resend", get(resend_progress).post(begin_resend))
+}
+
+async fn list(State(link): State<NodeLink>) -> Response {
+    answer(async { Ok(triggers::all(&*node(&link)?).await) }.await)
+}
+
+async fn show(State(link): State<NodeLink>, Path(name): Path<String>) -> Response {
+    answer(async { triggers::probed(&*node(&link)?, &name).await }.await)
+}
+
+async fn declare(
+    State(link): State<NodeLink>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Response {
+    let order = |trigger| Order::Triggers(TriggerOrder::Declare(name, Box::new(trigger)));
+    answer(carry_out(&link, request, TRIGGER_BYTES, order).await)
+}
+
+async fn change(
+    State(link): State<NodeLink>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Response {
+    let order = |change| Order::Triggers(TriggerOrder::Change(name, change));
+    answer(carry_out(&link, request, BODY_BYTES, order).await)
+}
+
+async fn remove(
+    State(link): State<NodeLink>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Response {
+    let order = refuse_pages(&request).map(|()| Order::Triggers(TriggerOrder::Delete(name)));
+    answer(async { have_done(&link, &order?).await }.await)
+}
+
+async fn resend_progress(State(link): State<NodeLink>, Path(name): Path<String>) -> Response {
+    answer(node(&link).map(|node| resend::progress(&*node, &name)))
+}
+
+async fn begin_resend(
+    State(link): State<NodeLink>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Response {
+    answer(refuse_pages(&request).and_then(|()| node(&link)).and_then(|node| {
+        resend::begin(&node, &name)?.map(tokio::spawn);
+        Ok(resend::progress(&*node, &name))
+    }))
+}

@@ -1,0 +1,96 @@
+//! PutRecords of Kinesis.
+
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD as BASE64;
+use bytes::Bytes;
+use serde_json::{Value, json};
+use stator_trigger::{Answer, Aws, Message};
+
+use crate::aws::{Signer, text};
+use crate::web::Web;
+
+/// The pauses after which the records are put again that a shard was too busy for. After the last, the whole call is repeated.
+const PAUSES_MILLIS: [u64; 4] = [0, 50, 200, 700];
+/// The errors that are about the records, and not about the stream.
+const BAD_RECORDS: [&str; 2] = ["ValidationException", "InvalidArgumentException"];
+
+pub(crate) async fn put(
+    web: &Web,
+    signer: &Signer,
+    aws: &Aws,
+    messages: &[Message],
+) -> Result<Answer, Answer> {
+    let (mut left, mut code): (Vec<&Message>, _) = (messages.iter().collect(), String::new());
+    for pause in PAUSES_MILLIS {
+        if pause > 0 {
+            tokio::time::sleep(Duration::from_millis(pause)).await;
+        }
+        let entry = |it: &&Message| json!({"Data": BASE64.encode(&it.value), "PartitionKey": String::from_utf8_lossy(&it.key)});
+        let records: Vec<Value> = left.iter().map(entry).collect();
+        let answer = request(web, signer, aws, "PutRecords", Some(records)).await?;
+        let results =
+            answer.get("Records").and_then(Value::as_array).filter(|it| it.len() == left.len());
+        let results = results
+            .ok_or_else(|| Answer::Unavailable("it does not answer as Kinesis does".to_owned()))?;
+        let failed = left
+            .iter()
+            .zip(results)
+            .filter(|(_, result)| text(result, &["SequenceNumber"]).is_none());
+        code = failed
+            .clone()
+            .find_map(|(_, result)| text(result, &["ErrorCode"]))
+            .unwrap_or_default()
+            .to_owned();
+        left = failed.map(|(message, _)| *message).collect();
+        if left.is_empty() {
+            return Ok(Answer::Taken(Bytes::new()));
+        }
+    }
+    Err(Answer::Unavailable(format!("it refuses some records with {code}")))
+}
+
+pub(crate) async fn probe(web: &Web, signer: &Signer, aws: &Aws) -> Result<Answer, Answer> {
+    let answer = request(web, signer, aws, "DescribeStreamSummary", None).await?;
+    match answer.pointer("/StreamDescriptionSummary/StreamStatus").and_then(Value::as_str) {
+        Some("ACTIVE" | "UPDATING") => Ok(Answer::Taken(Bytes::new())),
+        Some(_) | None => Err(Answer::Unavailable("the stream is not ACTIVE".to_owned())),
+    }
+}
+
+async fn request(
+    web: &Web,
+    signer: &Signer,
+    aws: &Aws,
+    operation: &str,
+    records: Option<Vec<Value>>,
+) -> Result<Value, Answer> {
+    // Some servers know streams only by their names.
+    let (arn, name) = (&aws.resource, aws.resource.rsplit('/').next());
+    let body = match records {
+        Some(records) => json!({"StreamARN": arn, "StreamName": name, "Records": records}),
+        None => json!({"StreamARN": arn, "StreamName": name}),
+    };
+    let target = format!("Kinesis_20131202.{operation}");
+    let headers = [("content-type", "application/x-amz-json-1.1"), ("x-amz-target", &target)];
+    let response = signer
+        .post(web, ("kinesis", &aws.region, &aws.endpoint), &headers, body.to_string().into())
+        .await?;
+    let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();
+    if response.status.is_success() {
+        return Ok(answer);
+    }
+    // Its message may quote a record.
+    let code = text(&answer, &["__type"]).and_then(|it| it.rsplit('#').next()).unwrap_or_default();
+    let why = format!(
+        "it answers {} {}",
+        response.status.as_u16(),
+        code.chars().take(100).collect::<String>()
+    );
+    Err(if BAD_RECORDS.contains(&code) || response.status.as_u16() == 413 {
+        Answer::Failed(why)
+    } else {
+        Answer::Unavailable(why)
+    })
+}

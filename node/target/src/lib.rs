@@ -1,0 +1,99 @@
+//! The clients of the targets of triggers. They make one call, and say what came of it: `stator_trigger` decides what follows.
+//!
+//! No redirect is followed, no proxy is used, an answer has a limit, and names that stand for link-local addresses are refused. No text that
+//! is returned has a secret, or the path of a URL.
+
+mod aws;
+mod kafka;
+mod kinesis;
+mod lambda;
+mod web;
+mod webhook;
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use stator_trigger::{Answer, Call, Protocol, Target};
+use tokio::sync::OnceCell;
+
+use self::aws::Signer;
+use self::web::Web;
+
+/// Clients that are kept, at most. The one that was used longest ago goes.
+const KEPT: usize = 256;
+/// How long it may take to connect.
+const CONNECT_TIME: Duration = Duration::from_secs(4);
+
+/// The clients of one node, with their connections.
+#[derive(Default)]
+pub struct Clients(Mutex<Vec<(Arc<Target>, Arc<Client>)>>);
+
+/// Each part is made when it is first needed.
+#[derive(Default)]
+struct Client {
+    web: OnceCell<Web>,
+    signer: OnceCell<Signer>,
+    producer: kafka::Producer,
+}
+
+impl Clients {
+    /// Makes a call, for as long as it takes. `unix_seconds` is the time now.
+    pub async fn call(&self, target: &Arc<Target>, call: &Call, unix_seconds: u64) -> Answer {
+        self.client(target).call(target, call, unix_seconds).await.unwrap_or_else(|answer| answer)
+    }
+
+    fn client(&self, target: &Arc<Target>) -> Arc<Client> {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = all.iter().rposition(|(it, _)| it == target).map(|at| all.remove(at).1);
+        let client = known.unwrap_or_default();
+        if all.len() >= KEPT {
+            all.remove(0);
+        }
+        all.push((Arc::clone(target), Arc::clone(&client)));
+        client
+    }
+}
+
+impl Client {
+    async fn call(
+        &self,
+        target: &Target,
+        call: &Call,
+        unix_seconds: u64,
+    ) -> Result<Answer, Answer> {
+        let web = || self.web.get_or_try_init(async || Web::new(target.authorities.as_deref()));
+        let signer = |aws| self.signer.get_or_try_init(async move || Signer::new(aws));
+        match (&target.protocol, call) {
+            (Protocol::Http(http), Call::Request { id, content_type, body }) => {
+                webhook::post(web().await?, http, (*id, content_type, body), unix_seconds).await
+            }
+            (Protocol::Http(http), Call::Probe) => web::probe(&http.url).await,
+            (Protocol::Lambda(aws), Call::Request { body, .. }) => {
+                lambda::invoke(web().await?, signer(aws).await?, aws, body).await
+            }
+            (Protocol::Lambda(aws), Call::Probe) => web::probe(&aws.endpoint).await,
+            (Protocol::Kinesis(aws), Call::Messages(all)) => {
+                kinesis::put(web().await?, signer(aws).await?, aws, all).await
+            }
+            (Protocol::Kinesis(aws), Call::Probe) => {
+                kinesis::probe(web().await?, signer(aws).await?, aws).await
+            }
+            (Protocol::Kafka(kafka), Call::Messages(all)) => {
+                self.producer.send(kafka, target, all).await
+            }
+            (Protocol::Kafka(kafka), Call::Probe) => self.producer.send(kafka, target, &[]).await,
+            (Protocol::Http(_) | Protocol::Lambda(_), Call::Messages(_))
+            | (Protocol::Kinesis(_) | Protocol::Kafka(_), Call::Request { .. }) => {
+                Err(Answer::Unavailable("the call is not of the target's kind".to_owned()))
+            }
+        }
+    }
+}
+
+/// The last cause of an error, which says most.
+fn cause(error: &(dyn std::error::Error + 'static)) -> String {
+    std::iter::successors(Some(error), |it| (*it).source())
+        .last()
+        .map(ToString::to_string)
+        .unwrap_or_default()
+}

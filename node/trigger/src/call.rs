@@ -1,0 +1,172 @@
+//! What is sent to a target, and what comes back.
+
+use bytes::Bytes;
+use serde_json::{Value, json};
+use stator_admin::api::trigger::BodyFormat;
+use stator_model::Timestamp;
+use xxhash_rust::xxh3::Xxh3;
+
+use crate::record::parse;
+use crate::{Protocol, Record, Target};
+
+const JSON: &str = "application/json";
+
+/// What is sent.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Call {
+    /// To a service or a function.
+    Request {
+        /// The same whenever the same records are sent.
+        id: u128,
+        /// That of the body.
+        content_type: &'static str,
+        /// The body.
+        body: Bytes,
+    },
+    /// To Kafka or Kinesis. No two have the same key.
+    Messages(Vec<Message>),
+    /// Nothing: it only shows whether the target is there.
+    Probe,
+}
+
+/// A record for Kafka or Kinesis.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Message {
+    /// That of the record.
+    pub id: u128,
+    /// What decides its partition or shard.
+    pub key: Bytes,
+    /// The record.
+    pub value: Bytes,
+}
+
+/// What comes back. A text says what happened, and has nothing of the records.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Answer {
+    /// The target has all of it, unless this body of its answer says otherwise.
+    Taken(Bytes),
+    /// The target has failed on it. That uses an attempt.
+    Failed(String),
+    /// It was sent, and the target may still work on it. That uses an attempt.
+    Unanswered(String),
+    /// The target is away or busy, or is not set up for it. Only the age of the records ends such attempts.
+    Unavailable(String),
+}
+
+impl Call {
+    /// The call that gives these records to a target. `source` is the ARN of their table.
+    pub fn of(records: &[Record], target: &Target, source: &str) -> Self {
+        let format = match &target.protocol {
+            Protocol::Http(http) => http.format,
+            Protocol::Lambda(_) => BodyFormat::Lambda,
+            Protocol::Kafka(_) | Protocol::Kinesis(_) => {
+                let message = |it: &Record| Message {
+                    id: it.id,
+                    key: key(it, target),
+                    value: it.json.clone(),
+                };
+                return Self::Messages(records.iter().map(message).collect());
+            }
+        };
+        let events = || records.iter().map(|record| cloud_event(record, source));
+        let (content_type, body) = match format {
+            BodyFormat::Lambda => (JSON, lambda_event(records)),
+            BodyFormat::CloudEvents => ("application/cloudevents+json", join(b"", events(), b"")),
+            BodyFormat::CloudEventsBatch => {
+                ("application/cloudevents-batch+json", join(b"[", events(), b"]"))
+            }
+        };
+        Self::Request { id: id_of(records), content_type, body: body.into() }
+    }
+
+    /// The call that gives a document to a target as it is. For Kafka and Kinesis it is one message.
+    pub fn of_document(id: u128, body: Bytes, target: &Target) -> Self {
+        match target.is_log() {
+            true => {
+                Self::Messages(vec![Message { id, key: format!("{id:032X}").into(), value: body }])
+            }
+            false => Self::Request { id, content_type: JSON, body },
+        }
+    }
+}
+
+/// A key of Kinesis has 256 characters at most, so it is a hash, as with DynamoDB.
+fn key(record: &Record, target: &Target) -> Bytes {
+    match target.protocol {
+        Protocol::Kinesis(_) => format!("{:032X}", record.key_hash()).into(),
+        Protocol::Kafka(_) | Protocol::Http(_) | Protocol::Lambda(_) => record.key.clone(),
+    }
+}
+
+pub(crate) fn id_of(records: &[Record]) -> u128 {
+    let mut hash = Xxh3::new();
+    records.iter().for_each(|record| hash.update(&record.id.to_be_bytes()));
+    hash.digest128()
+}
+
+pub(crate) fn lambda_event(records: &[Record]) -> Vec<u8> {
+    join(b"{\"Records\":[", records.iter().map(|it| &it.json), b"]}")
+}
+
+fn join(start: &[u8], parts: impl Iterator<Item = impl AsRef<[u8]>>, end: &[u8]) -> Vec<u8> {
+    let mut all = start.to_vec();
+    for (at, part) in parts.enumerate() {
+        all.extend((at > 0).then_some(b','));
+        all.extend_from_slice(part.as_ref());
+    }
+    all.extend_from_slice(end);
+    all
+}
+
+fn cloud_event(record: &Record, source: &str) -> Vec<u8> {
+    let (id, time, source) = (record.id, record.at.millis(), json!(source));
+    let head = format!(
+        r#"{{"specversion":"1.0","id":"{id:032x}","source":{source},"type":"dev.stator.change","time":"{time}","datacontenttype":"{JSON}","data":"#
+    );
+    [head.as_bytes(), &record.json, b"}"].concat()
+}
+
+/// How many of the first records a partial answer lets pass. An answer that makes no sense lets none.
+pub(crate) fn passed(answer: &[u8], records: &[Record]) -> usize {
+    if answer.trim_ascii().is_empty() {
+        return records.len();
+    }
+    let Some(answer) = parse(answer) else { return 0 };
+    let place = |entry: &Value| {
+        let at = Timestamp::of_sequence_number(entry.get("itemIdentifier")?.as_str()?)?;
+        records.binary_search_by_key(&at, |it| it.at).ok()
+    };
+    match answer.get("batchItemFailures") {
+        None | Some(Value::Null) => records.len(),
+        Some(Value::Array(all)) => {
+            all.iter().map(|it| place(it).unwrap_or(0)).min().unwrap_or(records.len())
+        }
+        Some(_) => 0,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::record::tests::record;
+
+    #[test]
+    fn a_partial_answer_is_read_as_lambda_reads_it() {
+        let records = [0, 1, 2].map(|number| record(number, 0));
+        let naming = |ids: Value| json!({"batchItemFailures": ids}).to_string();
+        let id = |at: usize| json!({"itemIdentifier": records[at].sequence()});
+        for all in ["", "null", "{}", "[]", &naming(json!([])), &naming(Value::Null)] {
+            assert_eq!(passed(all.as_bytes(), &records), 3, "{all}");
+        }
+        assert_eq!(passed(naming(json!([id(2), id(1)])).as_bytes(), &records), 1);
+        for entry in [
+            json!({"itemIdentifier": ""}),
+            json!({"itemIdentifier": null}),
+            json!({"itemIdentifier": "7"}),
+            json!({"id": "7"}),
+        ] {
+            assert_eq!(passed(naming(json!([id(2), entry])).as_bytes(), &records), 0, "{entry}");
+        }
+        assert_eq!(passed(b"ok", &records), 0);
+    }
+}
