@@ -25,3 +25,4 @@ data:
   resource.customizations.health.stator.dev_RemoteCluster: *health
   resource.customizations.health.stator.dev_GlobalTable: *health
   resource.customizations.health.stator.dev_AccessKey: *health
+  resource.customizations.health.stator.dev_Trigger: *health

@@ -50,6 +50,8 @@ impl Feature {
         Self { name: "access keys, clientTls and audit", level: POLICIES_LEVEL };
     pub(crate) const AWS_POLICIES: Self =
         Self { name: "account and assumableBy", level: AWS_POLICIES_LEVEL };
+    pub(crate) const TRIGGERS: Self =
+        Self { name: "triggers", level: stator_admin::api::trigger::TRIGGERS_LEVEL };
     pub(crate) const REGIONS: Self = Self { name: "global tables", level: REGIONS_LEVEL };
 
     /// What objects wait for, if nodes at the level `now` lack it.

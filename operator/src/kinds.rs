@@ -1,5 +1,5 @@
 //! The kinds of objects that users write: `Table`, `NodePool`, `ObjectStore`, `Backup`, `BackupSchedule`, `RemoteCluster`,
-//! `ClusterRestore`, `GlobalTable` and `AccessKey`, of the group stator.dev.
+//! `ClusterRestore`, `GlobalTable`, `AccessKey` and `Trigger`, of the group stator.dev.
 //!
 //! Here are their types, their schemas, and the rules that the API server checks. Every field has an effect. Defaults of a `spec` are
 //! applied by the code that reads it, never by the schema: an object stays as it was written, and tools that compare it with Git find no
@@ -22,6 +22,7 @@ mod remote_cluster;
 mod scaling;
 mod security;
 mod table;
+mod trigger;
 
 pub use access_key::{
     AccessKey, AccessKeySpec, AccessKeyStatus, AssumableBy, KeyPolicy, Rotation, ServiceAccountName,
@@ -63,6 +64,7 @@ pub use security::{
 pub use table::{
     DeletionPolicy, IndexStatus, Partitions, Table, TableObjectSpec, TableObjectStatus,
 };
+pub use trigger::{Trigger, TriggerSpec, TriggerStatus};
 
 /// The group of the kinds. The operator's labels and annotations begin with it.
 pub const GROUP: &str = "stator.dev";

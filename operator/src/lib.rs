@@ -42,3 +42,4 @@ mod quantity;
 mod regions;
 mod scaling;
 mod table;
+mod triggers;

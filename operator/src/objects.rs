@@ -28,6 +28,7 @@ mod recovery;
 mod regions;
 mod sent;
 mod store;
+mod trigger;
 
 pub(crate) use clients::{
     ACCESS_KEY, ACCESS_KEY_ID, CLIENT_AUTHORITY, CLIENT_CERTIFICATE, CREATED, EXTERNAL, HOSTS,
@@ -42,6 +43,7 @@ pub(crate) use recovery::recovery_pod;
 pub(crate) use regions::{REGION_PORT, REGIONS, region_service, remote_egress};
 pub(crate) use sent::Sent;
 pub(crate) use store::{FURTHER_EGRESS, store_egress};
+pub(crate) use trigger::trigger_egress;
 
 /// The value of the label that marks objects of the operator.
 const MANAGER: &str = "stator-operator";

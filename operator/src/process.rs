@@ -213,6 +213,7 @@ async fn run_controllers(
     let backing_up = backups::run(context, scope, (pools.clone(), tables.clone()), stopped);
     let linking = regions::run(context, scope, (pools.clone(), tables.clone()), stopped);
     let granting = access_keys::run(context, scope, pools.clone(), stopped);
+    let triggering = crate::triggers::run(context, scope, pools.clone(), stopped);
     let showing = async {
         if cli.mirror_tables {
             tokio::select! {
@@ -221,7 +222,10 @@ async fn run_controllers(
             }
         }
     };
-    tokio::join!(providing, declaring, scaling, backing_up, restoring, linking, granting, showing);
+    tokio::join!(
+        providing, declaring, scaling, backing_up, restoring, linking, granting, triggering,
+        showing
+    );
 }
 
 /// Ends when the process is to stop.

@@ -206,6 +206,34 @@ groups:
         These reads fail once the answers reach their maximum age, and writes fail already. Look at the database and at the way to it:
         kubectl get nodepools,networkpolicies --namespace {{ $labels.namespace }}
       runbook_url: docs/guides/sidecar.md#when-something-fails
+  - alert: StatorTriggerLags
+    expr: max by (namespace, trigger) (stator_trigger_lag_seconds) > 3600
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: Records have waited for the trigger {{ $labels.trigger }} in {{ $labels.namespace }} for over an hour
+      description: >-
+        It is paused, or its target fails or is too slow. Records are given up after 24 hours:
+        kubectl get triggers --namespace {{ $labels.namespace }}
+      runbook_url: docs/guides/triggers.md#when-calls-fail
+  - alert: StatorTriggerFails
+    expr: sum by (namespace, trigger) (stator_trigger_failing_partitions) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: The calls of the trigger {{ $labels.trigger }} in {{ $labels.namespace }} fail
+      description: >-
+        Its records wait. This shows the last error: kubectl get triggers --namespace {{ $labels.namespace }}
+      runbook_url: docs/guides/triggers.md#when-calls-fail
+  - alert: StatorTriggerMissesRecords
+    expr: sum by (namespace, trigger, outcome) (increase(stator_trigger_records_total{outcome=~"diverted|discarded|lost"}[1h])) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: Records of the trigger {{ $labels.trigger }} in {{ $labels.namespace }} were {{ $labels.outcome }}
+      description: >-
+        Its target has not got them. Diverted ones are at its destination for failures, discarded ones can be replayed for 24 hours.
+        The logs say why: kubectl logs --namespace {{ $labels.namespace }} --selector app.kubernetes.io/component=node
+      runbook_url: docs/guides/triggers.md#when-calls-fail
   - alert: StatorOperatorAbsent
     expr: absent(stator_operator_works == 1)
     for: 10m

@@ -1,7 +1,8 @@
 //! An application that uses a table, and checks every answer. Tests run it in a pod: `stator-app TABLE TRIES`, or `stator-app TABLE until-stopped`
 //! and later, in another pod, `stator-app TABLE stop`. `follow` reads the stream of the table; `flood` and `trickle` load it until the pod is deleted;
 //! `make` and `delete` are for tables without an object; `digest` prints a hash of all items. For global tables, `contest` writes until it gets
-//! an order on its port, `census` counts what that has written, and `stator-app ADDRESS link` is a proxy. `reread` is for a cache.
+//! an order on its port, `census` counts what that has written, and `stator-app ADDRESS link` is a proxy. `reread` is for a cache,
+//! and `receive` is the target of a trigger.
 //!
 //! All its configuration comes from the environment, as for every program with an AWS SDK, and it retries as the SDK does by default. Some writers
 //! have their own items ([`own`]), the others share theirs ([`shared`]). It prints a report, and fails if a request failed or an answer was wrong.
@@ -22,6 +23,7 @@ mod contested;
 mod link;
 mod listen;
 mod own;
+mod receive;
 mod report;
 mod shared;
 mod stream;
@@ -42,7 +44,7 @@ async fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let [table, task] = arguments.as_slice() else {
         eprintln!(
-            "usage: stator-app TABLE TRIES|until-stopped|stop|follow|flood|trickle|make|delete|digest|contest|census|link|reread"
+            "usage: stator-app TABLE TRIES|until-stopped|stop|follow|flood|trickle|make|delete|digest|contest|census|link|reread|receive"
         );
         return ExitCode::from(2);
     };
@@ -73,6 +75,7 @@ async fn main() -> ExitCode {
         "make" => table.make().await.map(|()| Report::default()),
         "delete" => table.delete().await.map(|()| Report::default()),
         "follow" => stream::follow(&table, &aws_sdk_dynamodbstreams::Client::new(&config)).await,
+        "receive" => receive::run(&table, &aws_sdk_dynamodbstreams::Client::new(&config)).await,
         "flood" => Ok(load(&table, Duration::ZERO).await),
         "trickle" => Ok(load(&table, Duration::from_secs(2)).await),
         "stop" => table.put(STOP, 0).await.map(|()| Report::default()),

@@ -34,7 +34,7 @@ pub(crate) async fn follow(table: &Table, client: &Client) -> Result<Report, Str
 }
 
 /// All records. DescribeStream lists the parents of shards before their children.
-async fn read(client: &Client, arn: &str) -> Result<Vec<Record>, String> {
+pub(crate) async fn read(client: &Client, arn: &str) -> Result<Vec<Record>, String> {
     let described = client.describe_stream().stream_arn(arn).send().await.map_err(text)?;
     let shards = described.stream_description.and_then(|it| it.shards).unwrap_or_default();
     let mut all = Vec::new();

@@ -9,8 +9,9 @@ use serde_json::json;
 
 use super::{
     AccessKey, Backup, BackupSchedule, ClusterRestore, FEWEST_NODES, GlobalTable, NodePool,
-    ObjectStore, RemoteCluster, Table, access_key, backup, backup_schedule, cluster_restore,
-    global_table, node_pool, object_store, reference, remote_cluster, table,
+    ObjectStore, RemoteCluster, Table, Trigger, access_key, backup, backup_schedule,
+    cluster_restore, global_table, node_pool, object_store, reference, remote_cluster, table,
+    trigger,
 };
 
 /// A rule in the Common Expression Language, over a whole object: `self`, and `oldSelf` when it is changed.
@@ -66,7 +67,7 @@ pub fn files() -> Vec<(String, String)> {
 }
 
 /// The definitions of all kinds.
-pub fn definitions() -> [CustomResourceDefinition; 9] {
+pub fn definitions() -> [CustomResourceDefinition; 10] {
     [
         definition(Table::crd(), table::COLUMNS, table::RULES),
         definition(NodePool::crd(), node_pool::COLUMNS, node_pool::RULES),
@@ -77,6 +78,7 @@ pub fn definitions() -> [CustomResourceDefinition; 9] {
         definition(RemoteCluster::crd(), remote_cluster::COLUMNS, remote_cluster::RULES),
         definition(GlobalTable::crd(), global_table::COLUMNS, global_table::RULES),
         definition(AccessKey::crd(), access_key::COLUMNS, access_key::RULES),
+        definition(Trigger::crd(), trigger::COLUMNS, trigger::RULES),
     ]
 }
 

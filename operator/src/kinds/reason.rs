@@ -135,6 +135,14 @@ pub enum Reason {
     DisksFull,
     /// Claims of disks were deleted, and their nodes get new disks, one after the other.
     DisksReplaced,
+    /// The trigger delivers.
+    Delivering,
+    /// The trigger is paused, as its spec says.
+    TriggerDisabled,
+    /// Not all partitions of the table work for the trigger yet.
+    TriggerEnabling,
+    /// The target of the trigger is not reached, or fails.
+    TriggerFailing,
     /// A node cannot start because its files are damaged, and gets a new disk.
     DiskDamaged,
     /// The same, but a user has to give it the disk.

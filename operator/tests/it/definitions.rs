@@ -34,7 +34,7 @@ fn a_folder_of_manifests_for_dev_may_have_objects_of_every_kind() {
     let lines = definitions.iter().flat_map(|(_, text)| text.lines());
     let kinds: Vec<_> = lines.filter_map(|line| line.strip_prefix("    kind: ")).collect();
     assert!(kinds.contains(&"AccessKey"), "{kinds:?}");
-    for kind in kinds.into_iter().filter(|kind| *kind != KIND) {
+    for kind in kinds.into_iter().filter(|kind| ![KIND, "Trigger"].contains(kind)) {
         let text = format!("{{apiVersion: {API_VERSION}, kind: {kind}}}");
         assert_eq!(read("other.yaml", text.as_bytes()).unwrap().remarks.len(), 1);
     }

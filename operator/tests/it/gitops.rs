@@ -23,6 +23,8 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::StoreReady
         | Reason::BackupAvailable
         | Reason::KeyAccepted
+        | Reason::Delivering
+        | Reason::TriggerDisabled
         | Reason::RemoteReached
         | Reason::ThisCluster
         | Reason::Replicating
@@ -42,6 +44,8 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::DisksGrowing
         | Reason::DisksReplaced
         | Reason::DiskDamaged
+        | Reason::TriggerEnabling
+        | Reason::TriggerFailing
         | Reason::AuthorityChanging
         | Reason::ClusterDegraded
         | Reason::Restoring

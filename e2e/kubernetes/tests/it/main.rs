@@ -33,3 +33,4 @@ mod released;
 mod security;
 mod sidecar;
 mod step;
+mod triggers;

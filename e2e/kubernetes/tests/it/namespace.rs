@@ -161,6 +161,7 @@ impl Namespace {
             "RemoteCluster",
             "GlobalTable",
             "AccessKey",
+            "Trigger",
         ] {
             for object in self.ours(kind).list(&ListParams::default()).await.into_iter().flatten() {
                 let status = object.data.get("status");

@@ -110,7 +110,8 @@ async fn units_and_nodes_follow_prometheus_up_and_down_and_hold_while_it_lies_is
         until_reason(namespace, "MetricsAvailable").await;
         let queries = release.queries(namespace).await;
         for query in &queries {
-            assert!(!prometheus::query(namespace, query).is_empty(), "{query}");
+            let is_unused = ["stator_region_", "stator_trigger_"].iter().any(|it| query.contains(it));
+            assert_eq!(prometheus::query(namespace, query).is_empty(), is_unused, "{query}");
         }
 
         prometheus::start(namespace, Mode::Lying).await;
