@@ -26,6 +26,7 @@ pub mod start;
 pub mod steady;
 pub mod tables;
 pub mod transactions;
+pub mod triggers;
 pub mod work;
 
 use crate::figure::Figure;
@@ -45,6 +46,8 @@ pub const FIGURES: &[Figure] = &[
     listeners::INDEX,
     lag::STREAM,
     lag::INDEX,
+    triggers::CPU,
+    triggers::LAG,
     backfill::FIGURE,
     archive::CPU,
     archive::LAG,

@@ -87,7 +87,7 @@ fn measure(
     ])
 }
 
-fn put_marker(name: &str, body: &mut Vec<u8>) {
+pub(super) fn put_marker(name: &str, body: &mut Vec<u8>) {
     let item = format!(
         r#""TableName":"{TABLE}","Item":{{"pk":{{"S":"marker"}},"name":{{"S":"{name}"}}}}"#
     );

@@ -50,19 +50,29 @@ pub(super) fn compare(
 ) -> Result<Vec<Row>> {
     let (plain, other) = (bench.node(&bench.fresh("plain"))?, bench.node(&bench.fresh("heard"))?);
     Session::open(plain.address())?.create_table(TABLE)?;
+    make(&mut Session::open(other.address())?, TABLE)?;
+    compare_nodes(bench, (&plain, &other), rest, goal)
+}
+
+/// Compares two nodes that have their tables. `rest` waits until the second has done all that follows from the writes.
+pub(super) fn compare_nodes(
+    bench: &Bench,
+    (plain, other): (&Server, &Server),
+    rest: impl Fn(&Server, &mut Session) -> Result<()>,
+    goal: Option<Goal>,
+) -> Result<Vec<Row>> {
     let mut session = Session::open(other.address())?;
-    make(&mut session, TABLE)?;
     let turn = Until::Requests(bench.scale.choose(5_000, 20_000, 50_000));
-    let mut without = Side::open(&plain, CONNECTIONS, 0, NewItems)?;
-    let mut with = Side::open(&other, CONNECTIONS, 0, NewItems)?;
+    let mut without = Side::open(plain, CONNECTIONS, 0, NewItems)?;
+    let mut with = Side::open(other, CONNECTIONS, 0, NewItems)?;
     without.warm_up(turn)?;
     with.warm_up(turn)?;
-    rest(&other, &mut session)?;
+    rest(other, &mut session)?;
     let (mut ratios, mut guards) = (Vec::new(), Vec::new());
     let mut note = String::new();
     let mut before = without.turn(turn)?.micros;
     for pair in 1..=bench.scale.pairs() {
-        let between = with.turn_and(turn, || rest(&other, &mut session))?;
+        let between = with.turn_and(turn, || rest(other, &mut session))?;
         let after = without.turn(turn)?.micros;
         ratios.push(between.micros / ((before + after) / 2.0));
         guards.push(after / before);
