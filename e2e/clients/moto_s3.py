@@ -1,4 +1,4 @@
-"""The S3 server of moto, with one bucket, as an object store for tests. It verifies signatures.
+"""The S3 server of moto, with one bucket, as an object store for tests, and its Kinesis. It verifies signatures.
 
 It prints its URL. Then it reads one command from each line of standard input, and prints one line for each:
 
@@ -8,6 +8,8 @@ It prints its URL. Then it reads one command from each line of standard input, a
     save FOLDER    writes all objects into a folder
     put NAME FILE  stores an object
     delete NAME    deletes an object
+    stream NAME    makes a stream of Kinesis with two shards, and prints its ARN
+    records ARN    prints all records of a stream, shard after shard, as an array of JSON
 """
 
 import json
@@ -37,6 +39,7 @@ class Store:
         self.users = {}
         own = self.key().split()
         self.iam, self.s3 = self._client("iam", *own), self._client("s3", *own)
+        self.kinesis = self._client("kinesis", *own)
         self.s3.create_bucket(Bucket=BUCKET)
 
     def _client(self, service, key, secret):
@@ -83,6 +86,22 @@ class Store:
 
     def delete(self, name):
         self.s3.delete_object(Bucket=BUCKET, Key=name)
+
+    def stream(self, name):
+        self.kinesis.create_stream(StreamName=name, ShardCount=2)
+        return self.kinesis.describe_stream(StreamName=name)["StreamDescription"]["StreamARN"]
+
+    def records(self, arn):
+        found, stream = [], {"StreamName": arn.rsplit("/")[-1]}
+        for shard in self.kinesis.list_shards(**stream)["Shards"]:
+            first = self.kinesis.get_shard_iterator(
+                **stream, ShardId=shard["ShardId"], ShardIteratorType="TRIM_HORIZON"
+            )
+            page = self.kinesis.get_records(ShardIterator=first["ShardIterator"])
+            while page["Records"]:
+                found += [json.loads(record["Data"]) for record in page["Records"]]
+                page = self.kinesis.get_records(ShardIterator=page["NextShardIterator"])
+        return json.dumps(found)
 
 
 def main():

@@ -748,12 +748,35 @@ def resource_policy(client):
     check("deleted policy", deleted["RevisionId"], revision)
 
 
+def kinesis_destinations(client):
+    """No server is declared for them, so none becomes active."""
+
+    def statuses():
+        described = client.describe_kinesis_streaming_destination(TableName="Music")
+        return [it["DestinationStatus"] for it in described["KinesisDataStreamDestinations"]]
+
+    check("destinations", statuses(), [])
+    stream = {"TableName": "Music", "StreamArn": "arn:aws:kinesis:us-east-1:000000000000:stream/a"}
+    enabled = client.enable_kinesis_streaming_destination(**stream)
+    check("enabling", enabled["DestinationStatus"], "ENABLING")
+    eventually("destinations", statuses, ["ENABLE_FAILED"])
+    code = "ValidationException"
+    text = (
+        "Table is not in a valid state to enable Kinesis Streaming Destination: "
+        "KinesisStreamingDestination must be ACTIVE to perform {} operation."
+    )
+    disable = client.disable_kinesis_streaming_destination
+    refused("disable", code, text.format("DISABLE"), disable, **stream)
+    fine = {"ApproximateCreationDateTimePrecision": "MICROSECOND"}
+    stream["UpdateKinesisStreamingConfiguration"] = fine
+    update = client.update_kinesis_streaming_destination
+    refused("update", code, text.format("UPDATE"), update, **stream)
+
+
 def disabled_features(client):
     """Reads the settings that cannot be enabled, as a controller does."""
     insights = client.describe_contributor_insights(TableName="Music")
     check("insights", insights["ContributorInsightsStatus"], "DISABLED")
-    kinesis = client.describe_kinesis_streaming_destination(TableName="Music")
-    check("destinations", kinesis["KinesisDataStreamDestinations"], [])
     check("all insights", client.list_contributor_insights()["ContributorInsightsSummaries"], [])
     check("global tables", client.list_global_tables()["GlobalTables"], [])
     check("bulk operations", client.list_bulk_operations()["BulkOperationsSummaryList"], [])
@@ -799,6 +822,7 @@ def main():
     export_and_import(client)
     resource_policy(client)
     disabled_features(client)
+    kinesis_destinations(client)
     deletion(client)
     shapes.all_were_seen()
     print(f"boto3 {boto3.__version__}: {CHECKS} checks passed")

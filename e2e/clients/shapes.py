@@ -18,6 +18,9 @@ NEVER_FOUND = {
     "DescribeGlobalTable",
     "DescribeGlobalTableSettings",
     "DescribeTableReplicaAutoScaling",
+    # Without a server of Kinesis, no destination is active.
+    "DisableKinesisStreamingDestination",
+    "UpdateKinesisStreamingDestination",
 }
 OPERATIONS = pathlib.Path(__file__).parents[2] / "docs" / "reference" / "compatibility.md"
 

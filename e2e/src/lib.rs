@@ -30,6 +30,7 @@ pub mod site;
 mod slot;
 pub mod stores;
 pub mod tap;
+pub mod triggers;
 pub mod turns;
 pub mod wait;
 pub mod writers;

@@ -26,6 +26,24 @@ impl Cluster {
         of_table(&self.admin(0, "partitions").await, table)
     }
 
+    /// The member that leads a partition of a table: that of this number, counted round.
+    ///
+    /// # Panics
+    /// If it has no leader for too long.
+    pub async fn a_leader(&self, table: &str, number: usize) -> usize {
+        eventually("a leader", LIMIT, async || {
+            let partition = self.partitions(table).await.into_iter().cycle().nth(number)?;
+            let all = self.admin(0, "nodes").await;
+            let node = all
+                .get("nodes")?
+                .as_array()?
+                .iter()
+                .find(|it| it.get("id") == partition.get("leader"))?;
+            node.get("name")?.as_str()?.strip_prefix("node-")?.parse().ok()
+        })
+        .await
+    }
+
     /// Has the largest partition of a table split, and does not wait for that.
     ///
     /// # Panics

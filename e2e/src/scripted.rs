@@ -1,4 +1,4 @@
-//! A server of plain HTTP that answers as a test says, in the place of a cloud's.
+//! A server of plain HTTP that answers as a test says, in the place of a cloud's or of the target of a trigger.
 
 use std::io;
 use std::net::SocketAddr;
@@ -20,14 +20,15 @@ impl Scripted {
     ///
     /// # Panics
     /// If no port is free.
-    pub async fn start(answer: fn(&str) -> (u16, String)) -> Self {
+    pub async fn start(answer: impl Fn(&str) -> (u16, String) + Send + Sync + 'static) -> Self {
+        let answer = Arc::new(answer);
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port is free");
         let address = listener.local_addr().expect("it has one");
         let requests = Arc::<Mutex<Vec<String>>>::default();
         let seen = Arc::clone(&requests);
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                let seen = Arc::clone(&seen);
+                let (seen, answer) = (Arc::clone(&seen), Arc::clone(&answer));
                 tokio::spawn(exchange(stream, move |request| {
                     seen.lock().unwrap_or_else(PoisonError::into_inner).push(request.to_owned());
                     answer(request)

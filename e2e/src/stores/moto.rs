@@ -1,4 +1,4 @@
-//! The S3 server of moto, run by `e2e/clients/moto_s3.py`.
+//! The S3 and the Kinesis of moto, run by `e2e/clients/moto_s3.py`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -63,6 +63,11 @@ impl Moto {
         let answer = self.ask("key").await;
         let key = answer.split_once(' ').expect("an id and a secret");
         (key.0.to_owned(), Store::s3(&self.endpoint, key))
+    }
+
+    /// Its URL.
+    pub fn endpoint(&self) -> &str {
+        &self.endpoint
     }
 
     /// Reads all objects.

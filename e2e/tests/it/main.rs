@@ -49,3 +49,4 @@ mod tour;
 mod traffic;
 mod transactions;
 mod transfer;
+mod triggers;

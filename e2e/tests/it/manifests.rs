@@ -528,12 +528,12 @@ async fn the_links_of_a_mounted_config_map_are_followed() {
 #[tokio::test]
 async fn objects_of_other_kinds_are_named_and_left_alone() {
     let place = Place::new(&[]);
-    let other = "apiVersion: v1\nkind: Secret\nmetadata: {name: password}\n";
+    let other = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\n";
     place.save("shop.yaml", format!("{other}---\n{}", on_demand("one")));
     let node = place.site.start().await;
     assert_eq!(status(&client(&node), "one").await, Some(TableStatus::Active));
     let log = place.site.log();
-    assert!(log.contains("Secret password is no table, and is left alone"), "{log}");
+    assert!(log.contains("ConfigMap settings is no table, and is left alone"), "{log}");
 }
 
 /// Asserts that a node with this file does not start, and says why on one line.

@@ -1,0 +1,144 @@
+//! A broker that is its own controller. Triggers reach it with TLS and SASL, the test without.
+
+use std::fs;
+use std::net::Ipv4Addr;
+
+use serde_json::{Value, json};
+use stator_e2e::certificates::Authority;
+use stator_e2e::cluster::free_addresses;
+use stator_e2e::run::cases;
+use stator_e2e::triggers::{LIMIT, SECRET, Target, assert_delivered_through_faults, count_up};
+use stator_e2e::wait::until_ok;
+use tempfile::TempDir;
+use tokio::process::{Child, Command};
+
+use crate::{SCRIPTS, apply, cluster, installed, program, records_in, until_listening};
+
+const TOPIC: &str = "changes";
+const PASSWORD: &str = "correct-horse";
+
+struct Broker {
+    host: Ipv4Addr,
+    folder: TempDir,
+    authority: Authority,
+    process: Option<Child>,
+    consumer: Option<Child>,
+}
+
+impl Broker {
+    async fn new() -> Self {
+        let (host, folder) = (
+            free_addresses(1).pop().expect("one is free"),
+            tempfile::tempdir().expect("there is room"),
+        );
+        let mut broker =
+            Self { host, folder, authority: Authority::new(), process: None, consumer: None };
+        broker.configure();
+        let mut format = broker.java("kafka.tools.StorageTool");
+        format.args([
+            "format",
+            "--cluster-id",
+            "c3RhdG9yLXRlc3RzLWthZg",
+            "--config",
+            "server.properties",
+        ]);
+        for mechanism in ["SCRAM-SHA-256", "SCRAM-SHA-512"] {
+            format.args(["--add-scram", &format!("{mechanism}=[name=stator,password={PASSWORD}]")]);
+        }
+        assert!(format.status().await.expect("Java is installed").success());
+        broker.start().await;
+        let mut consumer = program(installed("bin/python"));
+        consumer.args([
+            &format!("{SCRIPTS}/consumer.py"),
+            &format!("{host}:9092"),
+            TOPIC,
+            "records",
+        ]);
+        broker.consumer =
+            Some(consumer.current_dir(&broker.folder).spawn().expect("it is installed"));
+        until_ok(LIMIT, async || {
+            fs::metadata(broker.folder.path().join("records")).map_err(|it| it.to_string())
+        })
+        .await;
+        broker
+    }
+
+    fn configure(&self) {
+        let (host, folder) = (self.host, self.folder.path());
+        self.authority.issue("kafka", "broker", host, folder);
+        let pem = ["tls.key", "tls.crt"]
+            .map(|it| fs::read_to_string(folder.join(it)).expect("it is written"));
+        let scram = "org.apache.kafka.common.security.scram.ScramLoginModule required;";
+        let properties = format!(
+            "process.roles=broker,controller\nnode.id=1\nlog.dirs=data\ncontroller.quorum.voters=1@{host}:9093
+             listeners=PLAINTEXT://{host}:9092,CONTROLLER://{host}:9093,SASL_SSL://{host}:9094\ncontroller.listener.names=CONTROLLER
+             listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL
+             ssl.keystore.type=PEM\nssl.keystore.location=broker.pem\nsasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
+             listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_stator=\"{PASSWORD}\";
+             listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config={scram}\nlistener.name.sasl_ssl.scram-sha-512.sasl.jaas.config={scram}
+             offsets.topic.replication.factor=1\nbroker.session.timeout.ms=3000\nbroker.heartbeat.interval.ms=500\n"
+        );
+        for (name, text) in [("broker.pem", pem.concat()), ("server.properties", properties)] {
+            fs::write(folder.join(name), text).expect("there is room");
+        }
+    }
+
+    fn java(&self, class: &str) -> Command {
+        let mut command = program("java");
+        command
+            .current_dir(&self.folder)
+            .args(["-Xmx400m", "-XX:TieredStopAtLevel=1", "-cp"])
+            .arg(installed("kafka/*"))
+            .arg(class);
+        command
+    }
+
+    fn settings(&self, topic: &str, sasl: &str) -> Value {
+        let kafka = json!({"brokers": [format!("{}:9094", self.host)], "topic": topic, "tls": true, "sasl": sasl});
+        json!({"target": {"kafka": kafka, "secretName": SECRET, "caCertificate": self.authority.pem()}})
+    }
+}
+
+impl Target for Broker {
+    async fn records(&mut self) -> Vec<Value> {
+        records_in(&self.folder.path().join("records"))
+    }
+
+    async fn stop(&mut self) {
+        self.process.take().expect("it runs").kill().await.expect("it ends");
+    }
+
+    async fn start(&mut self) {
+        self.process = Some(
+            self.java("kafka.Kafka").arg("server.properties").spawn().expect("Java is installed"),
+        );
+        until_listening(&format!("{}:9094", self.host)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_topic_gets_every_change_in_order() {
+    let (mut cluster, mut broker) = tokio::join!(cluster(), Broker::new());
+    let login = |password| json!({"username": "stator", "password": password});
+    let mut untrusted = broker.settings(TOPIC, "PLAIN");
+    *untrusted.pointer_mut("/target/caCertificate").expect("it has one") =
+        Authority::new().pem().into();
+    for (settings, password) in [
+        (broker.settings(TOPIC, "PLAIN"), "wrong"),
+        (broker.settings("missing", "PLAIN"), PASSWORD),
+        (untrusted, PASSWORD),
+    ] {
+        apply(&mut cluster, &settings, &login(password)).await.expect_err("it cannot work");
+    }
+    for (sasl, count) in ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"].into_iter().zip(1..) {
+        apply(&mut cluster, &broker.settings(TOPIC, sasl), &login(PASSWORD))
+            .await
+            .expect("it works");
+        assert!(count_up(&cluster.retrying_client(), sasl).await);
+        until_ok(LIMIT, async || {
+            (broker.records().await.len() >= count).then_some(()).ok_or_else(|| sasl.to_owned())
+        })
+        .await;
+    }
+    assert_delivered_through_faults(&mut cluster, &mut broker, cases(2), "kafka").await;
+}
