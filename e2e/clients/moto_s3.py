@@ -16,16 +16,34 @@ import json
 import logging
 import os
 import sys
+import threading
 from pathlib import Path
 
 # The three requests that make the first access key are not verified.
 os.environ["INITIAL_NO_AUTH_ACTION_COUNT"] = "3"
 
 import boto3
+from moto.kinesis.models import Shard
 from moto.server import ThreadedMotoServer
 
 BUCKET = "archive"
 EVERYTHING = {"Effect": "Allow", "Action": "*", "Resource": "*"}
+
+SHARDS = threading.Lock()
+
+
+def one_at_a_time(method):
+    """The shards of moto lose records that come at the same time."""
+
+    def locked(*arguments):
+        with SHARDS:
+            return method(*arguments)
+
+    return locked
+
+
+Shard.put_record = one_at_a_time(Shard.put_record)
+Shard.get_records = one_at_a_time(Shard.get_records)
 
 
 class Store:

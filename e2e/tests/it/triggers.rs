@@ -17,7 +17,7 @@ use stator_e2e::triggers::{
     LIMIT, NAME, SECRET, Target, assert_delivered_through_faults, change, count_up, make_table,
     manifests,
 };
-use stator_e2e::wait::until_ok;
+use stator_e2e::wait::{eventually, until_ok};
 
 use crate::tour::run_drill_with_own_nodes;
 
@@ -240,6 +240,23 @@ async fn a_wrong_target_is_shown_and_costs_no_record() {
     assert!(!dev.0.site().log().contains("hidden"));
 }
 
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn records_that_expire_during_a_pause_are_counted_and_logged() {
+    let (dev, mut service) = (Dev::start().await, Service::start().await);
+    dev.apply(&json!({"target": service.target(), "enabled": false}), &json!({})).await;
+    dev.write("a b c").await;
+    let mut site = dev.0.stop().await;
+    site.set_clock_ahead(25 * 3_600);
+    let dev = Dev(Database::on(site).await);
+    dev.until_listed(|it| it["lostRecords"] == 3).await;
+    eventually("a warning", LIMIT, async || dev.0.site().log().contains("count=3").then_some(()))
+        .await;
+    assert!(dev.0.admin(&format!("trigger resume {NAME}")).await.0);
+    dev.write("d").await;
+    service.until("d1").await;
+}
+
 #[tokio::test]
 async fn dev_follows_the_triggers_of_its_manifests() {
     let (dev, mut service) = (Dev::start().await, Service::start().await);
@@ -282,6 +299,14 @@ async fn in_a_cluster_a_service_gets_every_change_in_order_whatever_dies() {
         all.lines().any(|it| it.strip_prefix(&delivered).is_some_and(|count| count != "0")),
         "{all}"
     );
+
+    let partitions =
+        cluster.admin(0, "partitions").await["partitions"].as_array().map_or(0, Vec::len);
+    eventually("idle partitions to hibernate", LIMIT, async || {
+        (cluster.metric(0, "stator_replica_partitions_asleep").await >= partitions as f64)
+            .then_some(())
+    })
+    .await;
 }
 
 #[tokio::test]
