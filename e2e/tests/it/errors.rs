@@ -3,7 +3,7 @@
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::error::{ProvideErrorMetadata, SdkError};
 use aws_sdk_dynamodb::primitives::Blob;
-use aws_sdk_dynamodb::types::{AttributeValue, ContributorInsightsAction, ReturnValue};
+use aws_sdk_dynamodb::types::{AttributeValue, ReturnValue};
 use stator_e2e::client::{KeyAttribute, client, create_table, make_table};
 use stator_e2e::site::Site;
 
@@ -253,10 +253,9 @@ async fn what_is_not_implemented_is_refused_by_name() {
     let node = site.start().await;
     let client = client(&node);
     make_table(&client, "Later", PK, None).await;
-    let insights = client.update_contributor_insights().table_name("Later");
-    let insights = insights.contributor_insights_action(ContributorInsightsAction::Enable);
-    let error = insights.send().await.expect_err("the setting must not be forgotten");
+    let scaling = client.update_table_replica_auto_scaling().table_name("Later");
+    let error = scaling.send().await.expect_err("the setting must not be forgotten");
     let message = error.message().expect("it says why");
-    assert!(message.contains("UpdateContributorInsights"), "{error:?}");
+    assert!(message.contains("UpdateTableReplicaAutoScaling"), "{error:?}");
     site.assert_quiet();
 }

@@ -14,9 +14,9 @@ use stator_admin::api::trigger::{DeclareTrigger, Resend, Trigger, TriggerChange,
 use stator_admin::api::{
     AccessKeys, Backup, BackupObject, Backups, Balance, CheckArchive, Checked, Clusters, Command,
     Contents, DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, DeletedTables, Explain,
-    Explanation, Id, KeyChange, Membership, NewAccessKey, NewBackup, Nodes, Partition, Partitions,
-    Refused, Regions, ReleaseTable, Replicas, Reset, RestoreArchived, ScaleUnits, Scrub,
-    SlowRequests, Status, Store, Stores, Table, Tables, Tasks,
+    Explanation, HotKeys, Id, KeyChange, Membership, NewAccessKey, NewBackup, Nodes, Partition,
+    Partitions, Refused, Regions, ReleaseTable, Replicas, Reset, RestoreArchived, ScaleUnits,
+    Scrub, SlowRequests, Status, Store, Stores, Table, Tables, Tasks,
 };
 use stator_model::PartitionId;
 
@@ -137,7 +137,12 @@ impl Client {
         Ok(all)
     }
 
-    /// The same by their names.
+    /// The hottest keys of a table and of its indexes.
+    pub async fn hot_keys(&self, table: &str) -> Result<HotKeys, Error> {
+        self.get(&format!("/v1/tables/{table}/hot-keys")).await
+    }
+
+    /// All tables by their names.
     pub async fn tables_by_name(&self) -> Result<BTreeMap<String, Table>, Error> {
         let tables = self.tables().await?.tables;
         Ok(tables.into_iter().map(|table| (table.name.clone(), table)).collect())
@@ -366,7 +371,8 @@ impl Client {
         self.send(Method::DELETE, "/v1/items", None::<&()>).await
     }
 
-    async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Error> {
+    /// Any path of the admin API.
+    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Error> {
         self.send(Method::GET, path, None::<&()>).await
     }
 

@@ -22,6 +22,7 @@ mod command;
 mod contents;
 mod deleted_table;
 mod explain;
+mod hot_keys;
 mod id;
 mod key_change;
 mod object_store;
@@ -54,6 +55,7 @@ pub use contents::{
 };
 pub use deleted_table::{DeletedTable, DeletedTables};
 pub use explain::{Explain, Explanation, Permission, PolicyStatement};
+pub use hot_keys::{HotKey, HotKeys, KeyRankings};
 pub use id::{Id, IdError, Named};
 pub use key_change::KeyChange;
 pub use object_store::{

@@ -8,9 +8,10 @@ use stator_model::{
 };
 
 use crate::spec::{
-    AttributeDefinition, AttributeType, AutoScaling, BillingMode, GlobalSecondaryIndex, KeyRole,
-    KeySchemaElement, LocalSecondaryIndex, OnDemandThroughput, Projection, ProjectionType,
-    ProvisionedThroughput, StreamSpecification, StreamViewType, TableSpec, Tag, TimeToLive,
+    AttributeDefinition, AttributeType, AutoScaling, BillingMode, ContributorInsights,
+    GlobalSecondaryIndex, KeyRole, KeySchemaElement, LocalSecondaryIndex, OnDemandThroughput,
+    Projection, ProjectionType, ProvisionedThroughput, StreamSpecification, StreamViewType,
+    TableSpec, Tag, TimeToLive,
 };
 
 impl TableSpec {
@@ -66,6 +67,7 @@ impl TableSpec {
                 attribute_name: Some(attribute.to_owned()),
             }),
             continuous_backups: None,
+            contributor_insights: ContributorInsights::describing(&table.settings.insights, None),
             partitioning: None,
             resource_policy: None,
         };
@@ -115,6 +117,10 @@ fn global_index(table: &TableDescription, index: &GlobalIndex) -> GlobalSecondar
         provisioned_throughput,
         auto_scaling: AutoScaling::describing(&table.settings.auto_scaling, Some(&index.name)),
         on_demand_throughput: on_demand(index.on_demand),
+        contributor_insights: ContributorInsights::describing(
+            &table.settings.insights,
+            Some(&index.name),
+        ),
     }
 }
 

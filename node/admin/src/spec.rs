@@ -19,10 +19,12 @@ use stator_policy::{Kind, Policy};
 use crate::validate::Violations;
 
 mod indexes;
+mod insights;
 mod scaling;
 
 pub use indexes::{AttributeDefinition, AttributeType, KeyRole, KeySchemaElement};
 pub(crate) use indexes::{GlobalSecondaryIndex, LocalSecondaryIndex, Projection, ProjectionType};
+pub(crate) use insights::ContributorInsights;
 pub use scaling::{AutoScaling, ScaledUnits, ScalingMode, seconds, seconds_or_days};
 
 /// What a table is to be.
@@ -88,6 +90,9 @@ pub struct TableSpec {
     /// Whether the table can be restored to any second of the last days; it cannot if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub continuous_backups: Option<ContinuousBackups>,
+    /// Whether the hottest and the most throttled keys are counted; only by `stator-node dev` if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub contributor_insights: Option<ContributorInsights>,
     /// How the table is cut into partitions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub partitioning: Option<Partitioning>,
@@ -133,6 +138,7 @@ impl TableSpec {
             }),
             max_partition_bytes: self.partitioning.as_ref().and_then(|it| it.max_bytes(violations)),
             auto_scaling: self.targets(violations),
+            insights: self.insights(),
             policies: ResourcePolicies::declared(policy),
             recovery: self.continuous_backups.and_then(|it| it.days(violations)),
             ..TableSettings::default()

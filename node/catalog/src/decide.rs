@@ -261,6 +261,7 @@ impl Catalog {
             indexes::note_unit_changes(table, &mut updated, now);
         }
         updated.settings.auto_scaling = updated.settings.auto_scaling.within(&updated);
+        updated.settings.insights.retain_indexes(&updated.global_indexes);
         let stays = |id: &TableId| updated.global_indexes.iter().any(|index| index.id == *id);
         let gone = self.indexes_of(table).filter(|index| !stays(&index.id));
         let gone: Vec<_> = gone.map(|index| with_status(index, TableStatus::Deleting)).collect();

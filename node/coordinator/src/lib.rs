@@ -3,7 +3,7 @@
 //! | layer | modules | may use |
 //! |---|---|---|
 //! | entry points | [`items`], [`tables`], `backups`, [`admin`], [`declared`], [`serve`], [`tasks`] | all below, and each other without a cycle |
-//! | features | [`archive`], [`balance`], [`expiry`], [`indexes`], [`regions`], `repair`, [`scrub`], [`sidecars`], [`splits`], [`transactions`], [`transfer`], [`triggers`], [`upkeep`] | the base; `transfer` also the archive |
+//! | features | [`archive`], [`balance`], [`expiry`], [`hot_keys`], [`indexes`], [`regions`], `repair`, [`scrub`], [`sidecars`], [`splits`], [`transactions`], [`transfer`], [`triggers`], [`upkeep`] | the base; `transfer` also the archive |
 //! | base | `base` | nothing above |
 //!
 //! A test checks that table (ADR 33).
@@ -20,6 +20,7 @@ pub mod balance;
 mod base;
 pub mod declared;
 pub mod expiry;
+pub mod hot_keys;
 pub mod indexes;
 pub mod items;
 #[cfg(test)]

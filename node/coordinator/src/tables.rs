@@ -164,6 +164,8 @@ const fn depends_on_tables(request: &Request) -> bool {
             | Look::ListStreams(_)
             | Look::Disabled(_)
             | Look::Kinesis(_)
+            | Look::DescribeInsights(_)
+            | Look::ListInsights(_)
             | Look::GetResources(_)
             | Look::Transfer(_)
             | Look::Scaling(_),
@@ -221,6 +223,7 @@ async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply
         | Alteration::TagResource(_)
         | Alteration::UntagResource(_)
         | Alteration::Kinesis(_)
+        | Alteration::Insights(_)
         | Alteration::Scaling(_) => (None, None),
     };
     let command = here.view(|picture| alteration.validate(&picture.catalog, here.service()))?;
@@ -235,6 +238,7 @@ async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply
         }
         Alteration::UpdateTable(_)
         | Alteration::Kinesis(_)
+        | Alteration::Insights(_)
         | Alteration::UpdateTimeToLive(_)
         | Alteration::TagResource(_)
         | Alteration::UntagResource(_)

@@ -123,6 +123,7 @@ impl TableDefinition {
         now: UnixMillis,
     ) -> TableDescription {
         self.settings.policies.0.values_mut().for_each(|policy| policy.revision = now);
+        self.settings.insights.0.values_mut().for_each(|setting| setting.changed = now);
         // Partitions begin without what changes, all alike, and receive it next.
         let first = DescriptionVersion::FIRST;
         let version = if self.is_plain() { first } else { first.next() };
@@ -195,6 +196,7 @@ impl TableDefinition {
             time_to_live: expiry.cloned().map(TimeToLiveUpdate::Declared),
             settings,
             policy: table.settings.policies.update_to(&self.settings.policies),
+            insights: table.settings.insights.update_to(&self.settings.insights),
         })
     }
 }

@@ -32,6 +32,7 @@ pub mod global_index;
 pub mod history;
 pub mod id;
 pub mod index;
+pub mod insights;
 pub mod item;
 pub mod key;
 pub mod key_attributes;

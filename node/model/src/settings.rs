@@ -8,6 +8,7 @@ use std::fmt;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
+use crate::insights::Insights;
 use crate::scaling::AutoScaling;
 use crate::{OnDemandUpdate, RecoveryDays, ResourcePolicies, TagUpdate};
 
@@ -34,6 +35,8 @@ pub struct TableSettings {
     pub recovery: Option<RecoveryDays>,
     /// Its resource policy, and those of its streams.
     pub policies: ResourcePolicies,
+    /// Whether its hottest keys are counted, and those of its indexes.
+    pub insights: Insights,
 }
 
 /// An update of [`TableSettings`]: `None` and `Keep` leave a setting as it is.
@@ -78,8 +81,9 @@ impl TableSettings {
             min_partitions: update.min_partitions.unwrap_or(self.min_partitions),
             auto_scaling: update.auto_scaling.as_ref().unwrap_or(&self.auto_scaling).clone(),
             recovery: update.recovery.unwrap_or(self.recovery),
-            // Their updates need the time: see `TableUpdate::policy`.
+            // Their updates need the time: see `TableUpdate`.
             policies: self.policies.clone(),
+            insights: self.insights.clone(),
         })
     }
 

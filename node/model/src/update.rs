@@ -5,6 +5,7 @@
 
 use std::fmt;
 
+use crate::insights::InsightsUpdate;
 use crate::{
     Billing, GlobalIndex, OnDemandCaps, PolicyUpdate, SettingsUpdate, StreamView, TableDescription,
     Tags, Warmth,
@@ -27,6 +28,8 @@ pub struct TableUpdate {
     pub settings: SettingsUpdate,
     /// One of its resource policies.
     pub policy: Option<PolicyUpdate>,
+    /// Its Contributor Insights.
+    pub insights: Option<InsightsUpdate>,
 }
 
 impl TableUpdate {
@@ -80,7 +83,8 @@ impl fmt::Display for TableUpdate {
             Some(_) => "another resource policy".to_owned(),
             None => "no resource policy".to_owned(),
         });
-        f.write_str(&all.chain(policy).collect::<Vec<_>>().join(", "))
+        let insights = self.insights.as_ref().map(|_| "other Contributor Insights".to_owned());
+        f.write_str(&all.chain(policy).chain(insights).collect::<Vec<_>>().join(", "))
     }
 }
 

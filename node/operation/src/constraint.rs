@@ -5,6 +5,7 @@
 
 use std::fmt::Display;
 
+use stator_model::limits::{NAME_CHARS, NAME_CHARS_LEAST};
 use stator_protocol::{ApiError, ValueError};
 
 use crate::options::Choice;
@@ -105,6 +106,14 @@ impl Violations {
             self.add(word, path, &constraint);
         }
         found
+    }
+
+    /// A member that is the name of a table or an index.
+    pub(crate) fn name(&mut self, path: &str, given: Option<String>) -> Option<String> {
+        given.inspect(|name| {
+            self.length(path, name, NAME_CHARS_LEAST, NAME_CHARS);
+            self.name_pattern(path, name);
+        })
     }
 
     /// A member whose characters are counted.

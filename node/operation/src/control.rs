@@ -12,7 +12,7 @@ use crate::streams::list_streams;
 
 use crate::{
     DescribedTable, Operation, Reply, ServiceInfo, TableReference, describe_endpoints,
-    describe_limits, describe_time_to_live, disabled, get_resources, kinesis,
+    describe_limits, describe_time_to_live, disabled, get_resources, insights, kinesis,
     list_tags_of_resource, refusal, scaling, tag_resource, transfer, untag_resource, update_table,
     update_time_to_live,
 };
@@ -42,6 +42,10 @@ pub enum Look {
     Disabled(disabled::Input),
     /// DescribeKinesisStreamingDestination.
     Kinesis(kinesis::Describe),
+    /// DescribeContributorInsights.
+    DescribeInsights(insights::Subject),
+    /// ListContributorInsights.
+    ListInsights(insights::List),
 }
 
 impl Look {
@@ -68,6 +72,8 @@ impl Look {
             Self::GetResourcePolicy(target) => target.reply(catalog, service)?,
             Self::GetResources(input) => input.reply(catalog, service),
             Self::Kinesis(input) => input.reply(catalog, service)?,
+            Self::DescribeInsights(subject) => subject.describe(catalog, service)?,
+            Self::ListInsights(input) => input.reply(catalog, service)?,
             Self::Disabled(input) => input.reply(catalog, service)?,
             Self::Transfer(input) => input.reply(catalog, service)?,
             Self::Scaling(input) => input.reply(catalog, service)?,
@@ -92,6 +98,8 @@ pub enum Alteration {
     Scaling(Arc<scaling::TargetChange>),
     /// An operation that changes a destination in Kinesis.
     Kinesis(Arc<kinesis::Change>),
+    /// UpdateContributorInsights.
+    Insights(Arc<insights::Update>),
 }
 
 impl Alteration {
@@ -105,6 +113,7 @@ impl Alteration {
             Self::ResourcePolicy(change) => change.operation(),
             Self::Scaling(input) => Operation::Scaling(input.operation()),
             Self::Kinesis(input) => Operation::Kinesis(input.operation),
+            Self::Insights(_) => Operation::UpdateContributorInsights,
         }
     }
 
@@ -118,6 +127,7 @@ impl Alteration {
             Self::ResourcePolicy(change) => &change.target.table,
             Self::Scaling(input) => input.table(),
             Self::Kinesis(input) => &input.table,
+            Self::Insights(input) => &input.subject.table,
         }
     }
 
@@ -134,6 +144,7 @@ impl Alteration {
             Self::ResourcePolicy(change) => return change.validate(catalog, service),
             Self::Scaling(input) => input.validate(service),
             Self::Kinesis(input) => input.validate(service, None),
+            Self::Insights(input) => input.validate(catalog, service),
         }?;
         match catalog.table_by_name(self.table().name()).filter(|it| it.loading.is_some()) {
             Some(table) => Err(self.refused(&Refusal::TableNotFound { name: table.name.clone() })),
@@ -150,6 +161,7 @@ impl Alteration {
             Self::ResourcePolicy(change) => change.refused(refusal),
             Self::Scaling(input) => input.refused(refusal),
             Self::Kinesis(input) => input.refused(refusal),
+            Self::Insights(_) => insights::Update::refused(refusal),
         }
     }
 
@@ -162,6 +174,7 @@ impl Alteration {
             Self::ResourcePolicy(change) => change.reply(table.before.as_deref(), &table.table),
             Self::Scaling(input) => input.reply(service),
             Self::Kinesis(input) => input.reply(),
+            Self::Insights(input) => input.reply(&table.table),
         }
     }
 }

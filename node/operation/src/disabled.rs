@@ -3,7 +3,6 @@
 
 use serde::de::MapAccess;
 use stator_catalog::Catalog;
-use stator_model::limits::{NAME_CHARS, NAME_CHARS_LEAST};
 use stator_protocol::{ApiError, JsonKind, Scope, Shape, parse, read_members};
 
 use crate::constraint::Violations;
@@ -14,10 +13,6 @@ use crate::{Reply, ServiceInfo, TableReference};
 /// An operation on such a feature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum DisabledOperation {
-    /// DescribeContributorInsights.
-    DescribeContributorInsights,
-    /// ListContributorInsights.
-    ListContributorInsights,
     /// DescribeGlobalTable.
     DescribeGlobalTable,
     /// DescribeGlobalTableSettings.
@@ -36,7 +31,6 @@ pub enum DisabledOperation {
 #[derive(Default)]
 struct Members {
     table: Option<String>,
-    index: Option<String>,
     global_table: Option<String>,
     start: Option<String>,
     region: Option<String>,
@@ -55,7 +49,6 @@ impl Shape for Members {
         let mut it = Self::default();
         read_members(object, scope, |name, member| match name {
             "TableName" => member.set(&mut it.table),
-            "IndexName" => member.set(&mut it.index),
             "GlobalTableName" => member.set(&mut it.global_table),
             "ExclusiveStartGlobalTableName" => member.set(&mut it.start),
             "RegionName" => member.set(&mut it.region),
@@ -72,8 +65,6 @@ impl Shape for Members {
 /// A request, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// DescribeContributorInsights, of a table or its index.
-    Insights(TableReference, Option<String>),
     /// DescribeTableReplicaAutoScaling.
     ReplicaScaling(TableReference),
     /// DescribeGlobalTable, with the name.
@@ -82,8 +73,8 @@ pub enum Input {
     GlobalTableSettings(String),
     /// DescribeBulkOperation, with the ARN.
     BulkOperation(String),
-    /// Any list: its member in the reply, and the table that it is about.
-    List(&'static str, Option<TableReference>),
+    /// Any list: its member in the reply.
+    List(&'static str),
 }
 
 impl Input {
@@ -92,15 +83,6 @@ impl Input {
         let it: Members = parse(body)?;
         let mut violations = Violations::new();
         let input = match operation {
-            DisabledOperation::DescribeContributorInsights => {
-                let index = name(&mut violations, "indexName", it.index);
-                Self::Insights(TableReference::of_tables(it.table)?, index)
-            }
-            DisabledOperation::ListContributorInsights => {
-                violations.at_most("maxResults", it.most.unwrap_or(1), 100);
-                let table = it.table.map(|table| TableReference::of_tables(Some(table)));
-                Self::List("ContributorInsightsSummaries", table.transpose()?)
-            }
             DisabledOperation::DescribeGlobalTable => {
                 Self::GlobalTable(global_table(&mut violations, it.global_table))
             }
@@ -108,9 +90,9 @@ impl Input {
                 Self::GlobalTableSettings(global_table(&mut violations, it.global_table))
             }
             DisabledOperation::ListGlobalTables => {
-                name(&mut violations, "exclusiveStartGlobalTableName", it.start);
+                violations.name("exclusiveStartGlobalTableName", it.start);
                 violations.at_least("limit", it.limit.unwrap_or(1), 1);
-                Self::List("GlobalTables", None)
+                Self::List("GlobalTables")
             }
             DisabledOperation::DescribeTableReplicaAutoScaling => {
                 Self::ReplicaScaling(TableReference::of_tables(it.table)?)
@@ -124,7 +106,7 @@ impl Input {
             DisabledOperation::ListBulkOperations => {
                 violations.at_least("maxResults", it.most.unwrap_or(1), 1);
                 violations.at_most("maxResults", it.most.unwrap_or(1), 25);
-                Self::List("BulkOperationsSummaryList", None)
+                Self::List("BulkOperationsSummaryList")
             }
         };
         violations.finish()?;
@@ -137,7 +119,6 @@ impl Input {
     /// What it needs permission for.
     pub(crate) fn resource(&self) -> Resource<'_> {
         match self {
-            Self::Insights(table, index) => Resource::of_page(table.name(), index.as_deref()),
             Self::ReplicaScaling(table) => Resource::Table(table.name()),
             Self::GlobalTable(_)
             | Self::GlobalTableSettings(_)
@@ -153,22 +134,7 @@ impl Input {
     ) -> Result<Reply, ApiError> {
         let find =
             |table: &TableReference| table.local_name(service).map(|name| loaded(catalog, name));
-        let existing =
-            |table| find(table)?.ok_or_else(|| ApiError::named_table_not_found(table.name()));
         match self {
-            Self::Insights(table, index) => {
-                let table = existing(table)?;
-                if let Some(index) = index
-                    && table.global_indexes.iter().all(|it| it.name != *index)
-                {
-                    return Err(ApiError::index_not_found(index, &table.name));
-                }
-                Ok(Reply::object(|body| {
-                    body.member("TableName").text(&table.name);
-                    index.iter().for_each(|index| body.member("IndexName").text(index));
-                    body.member("ContributorInsightsStatus").text("DISABLED");
-                }))
-            }
             Self::ReplicaScaling(table) => Err(match find(table)?.and_then(|it| it.global()) {
                 None => ApiError::replicas_not_found(table.name()),
                 // Replicas may be auto-scaled, so "disabled" could be false.
@@ -182,23 +148,12 @@ impl Input {
             }
             Self::GlobalTableSettings(name) => Err(ApiError::global_table_not_found("", name)),
             Self::BulkOperation(arn) => Err(ApiError::resource_not_found(arn)),
-            Self::List(member, table) => {
-                table.as_ref().map(existing).transpose()?;
-                Ok(Reply::object(|body| body.member(member).array(|_| {})))
-            }
+            Self::List(member) => Ok(Reply::object(|body| body.member(member).array(|_| {}))),
         }
     }
 }
 
 fn global_table(violations: &mut Violations, given: Option<String>) -> String {
     let given = violations.required("globalTableName", given);
-    name(violations, "globalTableName", given).unwrap_or_default()
-}
-
-/// Notes what is wrong with the name of a table or index.
-fn name(violations: &mut Violations, path: &str, given: Option<String>) -> Option<String> {
-    given.inspect(|name| {
-        violations.length(path, name, NAME_CHARS_LEAST, NAME_CHARS);
-        violations.name_pattern(path, name);
-    })
+    violations.name("globalTableName", given).unwrap_or_default()
 }

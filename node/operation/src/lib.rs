@@ -38,6 +38,7 @@ pub mod get_item;
 pub mod get_resources;
 mod global_index;
 mod index_keys;
+pub mod insights;
 mod items;
 mod keys;
 pub mod kinesis;
@@ -131,6 +132,12 @@ pub enum Operation {
     Kinesis(kinesis::KinesisOperation),
     /// DescribeKinesisStreamingDestination.
     DescribeKinesisStreamingDestination,
+    /// UpdateContributorInsights.
+    UpdateContributorInsights,
+    /// DescribeContributorInsights.
+    DescribeContributorInsights,
+    /// ListContributorInsights.
+    ListContributorInsights,
     /// UpdateTimeToLive.
     UpdateTimeToLive,
     /// DescribeTimeToLive.
@@ -622,14 +629,21 @@ pub const OPERATIONS: &[OperationSpec] = &[
         action: "application-autoscaling:DescribeScheduledActions",
     },
     OperationSpec {
-        operation: Operation::Disabled(DisabledOperation::DescribeContributorInsights),
+        operation: Operation::UpdateContributorInsights,
+        service: Service::DynamoDb,
+        name: "UpdateContributorInsights",
+        kind: Kind::Control,
+        action: "dynamodb:UpdateContributorInsights",
+    },
+    OperationSpec {
+        operation: Operation::DescribeContributorInsights,
         service: Service::DynamoDb,
         name: "DescribeContributorInsights",
         kind: Kind::Control,
         action: "dynamodb:DescribeContributorInsights",
     },
     OperationSpec {
-        operation: Operation::Disabled(DisabledOperation::ListContributorInsights),
+        operation: Operation::ListContributorInsights,
         service: Service::DynamoDb,
         name: "ListContributorInsights",
         kind: Kind::Control,

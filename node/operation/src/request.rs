@@ -69,6 +69,15 @@ impl Request {
             Operation::DescribeKinesisStreamingDestination => {
                 Self::Look(Look::Kinesis(crate::kinesis::Describe::parse(body)?))
             }
+            Operation::UpdateContributorInsights => {
+                Self::Alter(Alteration::Insights(crate::insights::Update::parse(body)?.into()))
+            }
+            Operation::DescribeContributorInsights => {
+                Self::Look(Look::DescribeInsights(crate::insights::Subject::parse(body)?))
+            }
+            Operation::ListContributorInsights => {
+                Self::Look(Look::ListInsights(crate::insights::List::parse(body)?))
+            }
             Operation::UpdateTimeToLive => {
                 let input = update_time_to_live::Input::parse(body)?;
                 Self::Alter(Alteration::UpdateTimeToLive(input.into()))

@@ -36,7 +36,6 @@ const DYNAMODB: &[&str] = &[
     "CreateGlobalTable",
     "SearchVectors",
     "StartBulkPutItems",
-    "UpdateContributorInsights",
     "UpdateGlobalTable",
     "UpdateGlobalTableSettings",
     "UpdateTableReplicaAutoScaling",

@@ -65,6 +65,7 @@ impl Input {
         settings.on_demand = on_demand.unwrap_or_default();
         let update = TableUpdate {
             policy: None,
+            insights: None,
             billing: billing_update(mode, units.flatten())?,
             warm: it.warm_throughput.map(|warm| warm.update()).unwrap_or_default(),
             indexes: indexes::updates(indexes, definitions.as_deref())?,

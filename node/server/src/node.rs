@@ -40,6 +40,7 @@ use stator_coordinator::{
     ArchiveSettings, Intervals, PARTITION_BYTES, RegionSettings, Settings, Shared,
     TransactionSettings, TransferSettings, leader_of,
 };
+use stator_model::insights::InsightsMode;
 use stator_model::{NodeId, PartitionId, ReplicaId, STREAM_KEPT_MILLIS, StartNumber};
 use stator_operation::transfer::SHORTEST_PERIOD;
 use stator_operation::{ServiceInfo, TableReference};
@@ -90,9 +91,31 @@ const SETTINGS: Settings = Settings {
     partition_bytes: PARTITION_BYTES,
     balance_floors: Floors::SERVER,
     shortest_export: SHORTEST_PERIOD,
+    default_insights: None,
 };
-/// The shortest period of an incremental export in `dev`: no test waits for 15 minutes.
-pub(crate) const SHORTEST_EXPORT_IN_DEV: Duration = Duration::from_secs(1);
+
+/// What a node runs for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// `serve`.
+    Production,
+    /// `dev`.
+    Development,
+}
+
+impl Purpose {
+    const fn applied_to(self, settings: Settings) -> Settings {
+        match self {
+            Self::Production => settings,
+            Self::Development => Settings {
+                // No test waits for 15 minutes.
+                shortest_export: Duration::from_secs(1),
+                default_insights: Some(InsightsMode::AccessedAndThrottled),
+                ..settings
+            },
+        }
+    }
+}
 
 /// What a node is started with.
 #[derive(Clone, Debug)]
@@ -103,14 +126,14 @@ pub struct Options {
     pub service: ServiceInfo,
     /// Bytes of a segment of the Raft log.
     pub segment_bytes: u64,
-    /// The shortest period of an incremental export.
-    pub shortest_export: Duration,
+    /// What it runs for.
+    pub purpose: Purpose,
 }
 
 impl Options {
     /// Segments of the length that the log's own options have.
     pub const fn new(storage: Storage, service: ServiceInfo) -> Self {
-        Self { storage, service, segment_bytes: SEGMENT_BYTES, shortest_export: SHORTEST_PERIOD }
+        Self { storage, service, segment_bytes: SEGMENT_BYTES, purpose: Purpose::Production }
     }
 }
 
@@ -237,7 +260,7 @@ impl Node {
         let parts = disk.start(forming, (Vec::new(), None), (peers, held), Default::default())?;
         let path = dir.as_ref().map(DataDir::path);
         let (node, threads) = Self::run(id, parts, path, options.service, &metrics)?;
-        let settings = Settings { shortest_export: options.shortest_export, ..node.settings };
+        let settings = options.purpose.applied_to(node.settings);
         let (events, node) = (node.events.clone(), Arc::new(Self { settings, ..node }));
         let background = Background::start(&node)?;
         Ok((node, Running { events, threads, background, links: None, _dir: dir }))

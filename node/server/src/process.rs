@@ -191,7 +191,7 @@ fn dev(options: &Dev) -> Result<(), StartError> {
     };
     cluster::check(&options.storage(), options.nodes)?;
     let start = node::Options {
-        shortest_export: node::SHORTEST_EXPORT_IN_DEV,
+        purpose: node::Purpose::Development,
         ..node::Options::new(options.storage(), service)
     };
     let (node, running) = Node::start(start, &around.metrics)?;

@@ -140,6 +140,7 @@ async fn serve(here: Arc<Surroundings>, from: NodeId, question: Rpc, bytes: Byte
         Rpc::Regions => regions::answer_node(here, from, bytes).await,
         Rpc::Transactions => transactions::answer(here, &bytes).await,
         Rpc::Tasks => tasks::answer(here),
+        Rpc::HotKeys => stator_coordinator::hot_keys::answer(here, &bytes),
         Rpc::Scrub => scrub::answer(here, &bytes).await,
         Rpc::Triggers => stator_coordinator::triggers::answer(here, &bytes).await,
         Rpc::Balance => balance::answer(here, &bytes),

@@ -20,6 +20,7 @@ pub const FOR_EVER: Duration = Duration::from_secs(10_000 * 60 * 60);
 /// Little at one time, so that much takes several goes.
 const SETTINGS: Settings = Settings {
     shortest_export: stator_operation::transfer::SHORTEST_PERIOD,
+    default_insights: None,
     staleness: STALENESS,
     fed_at_once: 3,
     position_noted_every: Duration::from_millis(200),

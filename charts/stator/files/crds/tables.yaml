@@ -189,6 +189,15 @@ spec:
                 required:
                 - pointInTimeRecoveryEnabled
                 type: object
+              contributorInsights:
+                description: Whether the hottest keys are counted.
+                enum:
+                - ENABLED
+                - ENABLE
+                - THROTTLED_KEYS
+                - DISABLED
+                - DISABLE
+                type: string
               deletionPolicy:
                 description: What happens to a table whose object is deleted.
                 enum:
@@ -300,6 +309,15 @@ spec:
                           - message: minCapacity is at most maxCapacity
                             rule: self.minCapacity <= self.maxCapacity
                       type: object
+                    contributorInsights:
+                      description: Whether the hottest keys are counted.
+                      enum:
+                      - ENABLED
+                      - ENABLE
+                      - THROTTLED_KEYS
+                      - DISABLED
+                      - DISABLE
+                      type: string
                     indexName:
                       description: Its name.
                       maxLength: 255

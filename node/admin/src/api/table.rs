@@ -58,7 +58,10 @@ pub struct Table {
     /// What does not work as it seems to in its resource policies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub policy_warnings: Vec<String>,
-    /// How an object would declare it, if clients made it.
+    /// The file and line of the manifest that owns it in `stator-node dev`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub manifest: Option<String>,
+    /// How an object would declare it. In a list, only tables that clients made have this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spec: Option<TableSpec>,
 }

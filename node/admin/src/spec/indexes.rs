@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use stator_model::{KeyType, definition};
 
-use super::{AutoScaling, OnDemandThroughput, ProvisionedThroughput};
+use super::{AutoScaling, ContributorInsights, OnDemandThroughput, ProvisionedThroughput};
 
 /// An attribute and its type.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -97,6 +97,9 @@ pub struct GlobalSecondaryIndex {
     /// The most that it may be asked for, if the table is PAY_PER_REQUEST and only then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub on_demand_throughput: Option<OnDemandThroughput>,
+    /// Whether its own hottest and most throttled keys are counted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub contributor_insights: Option<ContributorInsights>,
 }
 
 /// Which attributes an index holds, besides keys.

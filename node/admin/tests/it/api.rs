@@ -115,6 +115,7 @@ fn commands_are_this_json() {
 fn tables_are_this_json() {
     let table = |owner, item_count| Table {
         policy_warnings: Vec::new(),
+        manifest: None,
         name: "orders".to_owned(),
         arn: "arn:x".to_owned(),
         status: TableStatus::Active,

@@ -45,6 +45,9 @@ pub(super) fn updated(
         updated.version = table.version.next();
         updated.time_to_live = Some(changed);
     }
+    if let Some(update) = &update.insights {
+        updated.settings.insights.update(update, now);
+    }
     if let Some(update) = &update.policy {
         updated.settings.policies.update(update, now)?;
     }

@@ -175,6 +175,8 @@ pub enum Rpc {
     Balance,
     /// For a lease on a target, the position of a trigger, or the status of all.
     Triggers,
+    /// For the hottest keys of a table or an index.
+    HotKeys,
 }
 
 /// There is no answer.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use stator_capacity::Touched;
 use stator_catalog::PartitionDescription;
 use stator_model::{Access, KeyRange, Loading, NodeId, TableDescription, TableId, Timestamp};
 use stator_operation::CapacityUnits;
@@ -149,6 +150,7 @@ pub async fn take(env: &impl Environment, feed: Feed) -> Taken {
     let (answer, mut cost) = (answered.await, CapacityUnits::default());
     for (location, units) in units.iter().filter(|_| answer == Ok(Ok(()))) {
         loads::count_write(&handle, location, *units);
+        ticket.iter().for_each(|it| it.count(env, *units, || Touched::Item(location.as_bytes())));
         cost += *units;
     }
     if let Some(ticket) = ticket {

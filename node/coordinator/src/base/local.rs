@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use stator_capacity::Touched;
 use stator_model::{Access, ItemSize, KeyHash, LogIndex, PartitionId, UnixMillis, planted};
-use stator_operation::read::{Part, PartContent};
+use stator_operation::read::{Part, PartContent, Place};
 use stator_operation::transaction::Admission;
 use stator_operation::{CapacityUnits, ItemCommand};
 use stator_protocol::{ApiError, ErrorCode};
@@ -105,7 +106,10 @@ async fn ask_core(
     let admission = command.admission().filter(|_| handle.is_serving());
     let ticket = match admission {
         Some(it) => {
-            Some(throughput::admit(env, handle, (command.table(), Access::Write), it).await?)
+            let id = (command.table(), Access::Write);
+            let touched = Touched::Item(command.location().as_bytes());
+            let admitted = throughput::admit(env, handle, id, it).await;
+            Some(admitted.inspect_err(|_| throughput::count_throttled(env, id, touched))?)
         }
         None => None,
     };
@@ -140,6 +144,7 @@ async fn ask_core(
     if let Some(ticket) = ticket {
         let units = units_of(answer.as_ref(), if is_prepare { refused.twice() } else { refused });
         loads::count_write(handle, &location, units);
+        ticket.count(env, units, || Touched::Item(location.as_bytes()));
         ticket.pay(units);
         if let (Some(Admission::Whole), Some(Answer::Done(Err(error)))) = (admission, &mut answer) {
             error.set_unpaid_halves(units.halves());
@@ -190,7 +195,14 @@ pub(crate) async fn look_up(
         return Ok(None);
     }
     let ticket = match part.admission() {
-        Some(it) => Some(throughput::admit(env, &handle, (part.table, Access::Read), it).await?),
+        Some(it) => {
+            let id = (part.table, Access::Read);
+            let admitted = throughput::admit(env, &handle, id, it).await;
+            Some(
+                admitted
+                    .inspect_err(|_| throughput::count_throttled(env, id, touched(&part.place)))?,
+            )
+        }
         None => None,
     };
     env.step().await;
@@ -214,9 +226,18 @@ pub(crate) async fn look_up(
     if let Some(ticket) = ticket {
         let units = paid.units(&found);
         loads::count_read(&handle, &part.place, units);
+        ticket.count(env, units, || touched(&part.place));
         ticket.pay(units);
     }
     Ok(Some(found))
+}
+
+fn touched(place: &Place) -> Touched<'_> {
+    match place {
+        Place::Item(location) | Place::Versioned(location, _) => Touched::Item(location.as_bytes()),
+        Place::Range(walk) if walk.collection().is_some() => Touched::Collection(&walk.range.start),
+        Place::Range(_) | Place::Shards(_) | Place::Changes(_) => Touched::Range,
+    }
 }
 
 /// Waits until the store may be read; `false` if this replica may not answer, or not in time.

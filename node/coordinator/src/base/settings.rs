@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use stator_archive::Sizes;
 use stator_catalog::balance::Floors;
+use stator_model::insights::InsightsMode;
 
 /// How a node is set.
 #[derive(Clone, Copy, Debug)]
@@ -40,6 +41,8 @@ pub struct Settings {
     pub balance_floors: Floors,
     /// The shortest period of an incremental export.
     pub shortest_export: Duration,
+    /// How keys are counted where Contributor Insights were never set.
+    pub default_insights: Option<InsightsMode>,
 }
 
 /// The size above which a server splits a partition, unless its table names another.

@@ -11,6 +11,7 @@
 
 use std::sync::Arc;
 
+use stator_capacity::{KeyCount, Rankings, Served, Touched};
 use stator_catalog::Catalog;
 use stator_model::{Access, Exceeded, GlobalIndex, TableDescription, TableId, ThroughputMode};
 use stator_operation::CapacityUnits;
@@ -22,10 +23,12 @@ use crate::Environment;
 
 mod accounts;
 mod banks;
+mod keys;
 
 use self::accounts::{Account, AccountId};
 pub use self::accounts::{Accounts, Spent};
 pub use self::banks::answer;
+pub(crate) use self::keys::counted_keys;
 
 /// What work has paid ahead at the till of this node: the least that it can cost. That stays if this is dropped: the work may go on.
 pub(crate) struct Deposit {
@@ -41,6 +44,8 @@ pub(crate) struct Ticket<'a> {
     deposit: Option<Deposit>,
     /// The replica, if the limit of its partition is enforced.
     partition: Option<&'a ReplicaHandle>,
+    /// The account, if it counts keys.
+    counting: Option<Arc<Account>>,
 }
 
 /// Half units that a request costs at least.
@@ -49,7 +54,7 @@ fn least(access: Access) -> u32 {
 }
 
 fn open(env: &impl Environment, id: AccountId) -> (Arc<Account>, ThroughputMode) {
-    env.view(|view| (env.shared().accounts.open(view, id, || env.now()), view.catalog.throughput()))
+    env.view(|view| (env.shared().accounts.open(env, view, id), view.catalog.throughput()))
 }
 
 /// Lets a request in to a replica of this table or index.
@@ -64,7 +69,8 @@ pub(crate) async fn admit<'a>(
 ) -> Result<Ticket<'a>, ApiError> {
     let (account, mode) = open(env, id);
     let partition = (mode == ThroughputMode::Strict).then_some(replica);
-    let ticket = Ticket { access, deposit: None, partition };
+    let counting = account.keys.are_counted().then(|| Arc::clone(&account));
+    let ticket = Ticket { access, deposit: None, partition, counting };
     if admission == Admission::Whole {
         partition.inspect(|it| it.meter().correct(access, 0, least(access)));
         return Ok(ticket);
@@ -80,6 +86,16 @@ pub(crate) async fn admit<'a>(
             Err(error)
         }
     }
+}
+
+/// Counts a request that was not let in, for Contributor Insights.
+pub(crate) fn count_throttled(env: &impl Environment, id: AccountId, touched: Touched<'_>) {
+    open(env, id).0.keys.count(env, touched, Served::Throttled);
+}
+
+/// The hottest keys on this node.
+pub(crate) fn key_counts(env: &impl Environment, id: AccountId) -> Rankings<Vec<KeyCount>> {
+    open(env, id).0.keys.report(env)
 }
 
 impl Deposit {
@@ -130,6 +146,18 @@ impl Deposit {
 }
 
 impl Ticket<'_> {
+    /// Counts the units of a key, for Contributor Insights.
+    pub(crate) fn count<'k>(
+        &self,
+        env: &impl Environment,
+        units: CapacityUnits,
+        touched: impl FnOnce() -> Touched<'k>,
+    ) {
+        if let Some(account) = &self.counting {
+            account.keys.count(env, touched(), Served::Halves(units.halves()));
+        }
+    }
+
     /// The request has cost this: nothing, if it was not carried out.
     pub(crate) fn pay(self, cost: CapacityUnits) {
         if let Some(mut deposit) = self.deposit {

@@ -4,13 +4,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use stator_capacity::Touched;
 use stator_model::{Access, Exceeded, Location, PartitionId, TableId, ThroughputMode};
 use stator_operation::transaction::Admission;
 use stator_protocol::ApiError;
 
 use crate::Environment;
 use crate::base::attempts::question::is_throttled;
-use crate::throughput::{Deposit, throttled};
+use crate::throughput::{Deposit, count_throttled, throttled};
 
 /// A transaction that may begin.
 pub(super) struct Bill {
@@ -46,6 +47,9 @@ impl Bill {
             return Ok(bill);
         }
         bill.refund();
+        for ((table, location), _) in items.iter().zip(&reasons).filter(|it| it.1.is_some()) {
+            count_throttled(here, (*table, access), Touched::Item(location.as_bytes()));
+        }
         Err(reasons)
     }
 

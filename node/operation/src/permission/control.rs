@@ -124,6 +124,7 @@ impl Judge<'_> {
             Alteration::UpdateTimeToLive(_) | Alteration::Kinesis(_) => {
                 self.plain(action, resource)
             }
+            Alteration::Insights(input) => self.plain(action, input.subject.resource()),
             Alteration::TagResource(input) => self.tagging(action, resource, &input.tags),
             Alteration::UntagResource(input) => self.ask(
                 (action, Kind::Control),
@@ -183,7 +184,9 @@ fn of_look(look: &Look) -> Resource<'_> {
             (Some(arn), _) => Resource::of_arn(arn),
             (None, listed) => listed.map_or(Resource::None, table),
         },
-        Look::DescribeLimits(_)
+        Look::DescribeInsights(subject) => subject.resource(),
+        Look::ListInsights(_)
+        | Look::DescribeLimits(_)
         | Look::GetResources(_)
         | Look::DescribeEndpoints(_)
         | Look::ListStreams(_)

@@ -93,6 +93,7 @@ impl Operation {
             | Self::DeleteTable
             | Self::UpdateTimeToLive
             | Self::Kinesis(_)
+            | Self::UpdateContributorInsights
             | Self::UpdateContinuousBackups
             | Self::RestoreTableToPointInTime
             | Self::CreateBackup
@@ -114,6 +115,8 @@ impl Operation {
             | Self::DescribeBackup
             | Self::ListBackups
             | Self::Disabled(_)
+            | Self::DescribeContributorInsights
+            | Self::ListContributorInsights
             | Self::GetResources
             | Self::DescribeLimits
             | Self::DescribeEndpoints

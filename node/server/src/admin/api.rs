@@ -12,12 +12,12 @@ use axum::extract::{Path, RawQuery, Request, State};
 use axum::http::StatusCode;
 use axum::http::header::{CONTENT_TYPE, ORIGIN};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{delete, get, post, put};
+use axum::routing::{delete, get, post};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stator_admin::api::{Failure, Id, Reason, Refused, Reset};
 use stator_coordinator::admin::{Order, operate};
-use stator_coordinator::{balance, scrub};
+use stator_coordinator::{balance, hot_keys, scrub};
 use stator_model::PartitionId;
 
 use super::Health;
@@ -61,7 +61,8 @@ pub(super) fn router(
         .route("/v1/scrub", get(scrub_progress).post(begin_scrub))
         .route("/v1/partitions", get(partitions))
         .route("/v1/tables", get(tables))
-        .route("/v1/tables/{name}", put(declare))
+        .route("/v1/tables/{name}", get(table).put(declare))
+        .route("/v1/tables/{name}/hot-keys", get(hottest_keys))
         .route("/v1/tables/{name}/release", post(release))
         .route("/v1/tables/{name}/scale", post(scale))
         .route("/v1/commands", post(command))
@@ -117,6 +118,14 @@ async fn tables(State(link): State<NodeLink>, RawQuery(query): RawQuery) -> Resp
         node(&link)?.tables(after).await.ok_or_else(starting)
     };
     answer(page.await)
+}
+
+async fn table(State(link): State<NodeLink>, Path(name): Path<String>) -> Response {
+    answer(async { node(&link)?.table(&name).await }.await)
+}
+
+async fn hottest_keys(State(link): State<NodeLink>, Path(name): Path<String>) -> Response {
+    answer(async { hot_keys::of_table(&*node(&link)?, &name).await }.await)
 }
 
 async fn command(State(link): State<NodeLink>, request: Request) -> Response {

@@ -18,6 +18,11 @@ impl Owners {
         self.0.store(manifests.iter().map(owned).collect::<HashMap<_, _>>().into());
     }
 
+    /// The place of the manifest that owns a table.
+    pub(crate) fn of(&self, table: &str) -> Option<String> {
+        self.0.load().get(table).map(Place::to_string)
+    }
+
     /// Whether the API may change this table.
     ///
     /// To create it is refused as for any table that is there: applications that do so at every start go on then.

@@ -15,8 +15,8 @@ use stator_catalog::forming::Report;
 use stator_catalog::{Command, NodeCommand, NodeOutcome, Outcome, Refusal};
 use stator_coordinator::tables::propose;
 use stator_coordinator::{
-    DEADLINE, Rpc, admin, archive, balance, held, loads, regions, scrub, serve, tasks, throughput,
-    transactions,
+    DEADLINE, Rpc, admin, archive, balance, held, hot_keys, loads, regions, scrub, serve, tasks,
+    throughput, transactions,
 };
 use stator_model::NodeId;
 use stator_operation::read::{Part, Place};
@@ -143,6 +143,7 @@ impl Answering {
             Rpc::Transactions => transactions::answer(&*self.node, &bytes).await,
             Rpc::Regions => regions::answer_node(&*self.node, from, bytes).await,
             Rpc::Tasks => tasks::answer(&*self.node),
+            Rpc::HotKeys => hot_keys::answer(&*self.node, &bytes),
             Rpc::Scrub => scrub::answer(&*self.node, &bytes).await,
             Rpc::Triggers => stator_coordinator::triggers::answer(&*self.node, &bytes).await,
             Rpc::Balance => balance::answer(&*self.node, &bytes),

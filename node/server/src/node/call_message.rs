@@ -13,7 +13,7 @@ use stator_coordinator::Rpc;
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 10;
 
-const QUESTIONS: [Rpc; 18] = [
+const QUESTIONS: [Rpc; 19] = [
     Rpc::Write,
     Rpc::Read,
     Rpc::Control,
@@ -32,6 +32,7 @@ const QUESTIONS: [Rpc; 18] = [
     Rpc::Scrub,
     Rpc::Balance,
     Rpc::Triggers,
+    Rpc::HotKeys,
 ];
 
 const fn code(question: Rpc) -> u8 {
@@ -54,6 +55,7 @@ const fn code(question: Rpc) -> u8 {
         Rpc::Scrub => 16,
         Rpc::Balance => 17,
         Rpc::Triggers => 18,
+        Rpc::HotKeys => 19,
     }
 }
 

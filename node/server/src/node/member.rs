@@ -67,8 +67,7 @@ pub struct Candidate {
     /// How old what an eventually consistent read finds may be.
     staleness: Duration,
     intervals: Intervals,
-    /// The shortest period of an incremental export.
-    pub(crate) shortest_export: Duration,
+    pub(crate) purpose: super::Purpose,
     audit: Arc<crate::config::Audit>,
     metrics: NodeMetrics,
 }
@@ -186,7 +185,7 @@ impl Candidate {
             service,
             staleness: Duration::from_millis(config.max_staleness_millis.into()),
             intervals: config.intervals,
-            shortest_export: super::SETTINGS.shortest_export,
+            purpose: super::Purpose::Production,
             metrics,
         })
     }
@@ -244,8 +243,7 @@ impl Candidate {
         let (node, threads) = Node::run((id, start), parts, path, self.service, &self.metrics)?;
         let settings = Settings {
             staleness: self.staleness,
-            shortest_export: self.shortest_export,
-            ..self.intervals.applied_to(node.settings)
+            ..self.intervals.applied_to(self.purpose.applied_to(node.settings))
         };
         let node = Arc::new(Node {
             others: Some(Arc::clone(&self.others)),

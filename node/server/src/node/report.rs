@@ -114,6 +114,16 @@ impl Node {
         Some(Tables { tables, more })
     }
 
+    /// One table, with its spec.
+    pub(crate) async fn table(&self, name: &str) -> Result<api::Table, api::Failure> {
+        catch_up(self, clock::running() + CATCH_UP_TIME).await;
+        let missing =
+            || api::Failure::new(api::Reason::NotFound, format!("there is no table {name}"));
+        let table =
+            self.look(|catalog| catalog.table_by_name(name).cloned()).ok_or_else(missing)?;
+        Ok(api::Table { spec: Some(TableSpec::describing(&table)), ..self.report(&table).await })
+    }
+
     /// All access keys, without their secrets; `None` until the catalog is known here.
     pub(crate) async fn access_keys(&self) -> Option<AccessKeys> {
         self.picture.load().catalog.meta()?;
@@ -176,6 +186,7 @@ impl Node {
                 &self.service.region,
                 &self.service.account,
             ),
+            manifest: self.owners.of(&table.name),
             spec: (table.owner == TableOwner::Api).then(|| TableSpec::describing(table)),
         }
     }

@@ -239,7 +239,7 @@ impl Member {
         let mut candidate =
             Candidate::open(&config, service, client, peer, peers, &around.metrics)?;
         if let Clients::Any { .. } = clients {
-            candidate.shortest_export = node::SHORTEST_EXPORT_IN_DEV;
+            candidate.purpose = node::Purpose::Development;
         }
         Ok(Self { config, clients, around, candidate })
     }

@@ -2,6 +2,7 @@
 
 use std::num::NonZeroU32;
 
+use stator_model::insights::{Insights, InsightsMode, InsightsSetting};
 use stator_model::scaling::AutoScaling;
 use stator_model::{
     Attachment, Encryption, OnDemandCaps, RecoveryDays, ResourcePolicies, ResourcePolicy,
@@ -42,6 +43,42 @@ pub(super) struct Settings {
     recovery_days: u64,
     #[prost(message, repeated, tag = "11")]
     policies: Vec<AttachedPolicy>,
+    #[prost(message, repeated, tag = "12")]
+    insights: Vec<StoredInsights>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct StoredInsights {
+    /// Absent: it is for the table.
+    #[prost(string, optional, tag = "1")]
+    index: Option<String>,
+    #[prost(bool, tag = "2")]
+    is_enabled: bool,
+    #[prost(bool, tag = "3")]
+    only_throttled: bool,
+    #[prost(uint64, tag = "4")]
+    changed: u64,
+}
+
+impl StoredInsights {
+    fn of((index, setting): (&Option<String>, &InsightsSetting)) -> Self {
+        Self {
+            index: index.clone(),
+            is_enabled: setting.is_enabled,
+            only_throttled: setting.mode == InsightsMode::Throttled,
+            changed: setting.changed.0,
+        }
+    }
+
+    fn setting(self) -> (Option<String>, InsightsSetting) {
+        let Self { index, is_enabled, only_throttled, changed } = self;
+        let mode = if only_throttled {
+            InsightsMode::Throttled
+        } else {
+            InsightsMode::AccessedAndThrottled
+        };
+        (index, InsightsSetting { is_enabled, mode, changed: UnixMillis(changed) })
+    }
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -89,6 +126,9 @@ pub(super) fn tags(messages: Vec<Tag>) -> Tags {
 
 /// From which level on a cluster keeps these settings: nodes of an older version would lose one that they do not know.
 pub(crate) fn level_of(settings: &TableSettings) -> FeatureLevel {
+    if !settings.insights.0.is_empty() {
+        return FeatureLevel::INSIGHTS;
+    }
     if settings.policies.0.values().any(|policy| policy.document.is_extended()) {
         return FeatureLevel::AWS_POLICIES;
     }
@@ -125,6 +165,7 @@ pub(super) fn message(settings: &TableSettings) -> Option<Settings> {
         min_partitions: settings.min_partitions.map_or(0, NonZeroU32::get),
         recovery_days: settings.recovery.map_or(0, |days| days.get().into()),
         policies: settings.policies.0.iter().map(AttachedPolicy::of).collect(),
+        insights: settings.insights.0.iter().map(StoredInsights::of).collect(),
         kms_key: match &settings.encryption {
             Encryption::Default => None,
             Encryption::Kms { key } => Some(key.clone().unwrap_or_default()),
@@ -153,6 +194,7 @@ pub(super) fn settings(message: Settings) -> Option<TableSettings> {
         policies: ResourcePolicies(
             message.policies.into_iter().map(AttachedPolicy::attached).collect::<Option<_>>()?,
         ),
+        insights: Insights(message.insights.into_iter().map(StoredInsights::setting).collect()),
         recovery: RecoveryDays::new(message.recovery_days),
         auto_scaling: AutoScaling(message.targets.into_iter().map(scaling::target).collect()),
     })
@@ -163,6 +205,17 @@ mod tests {
     use prost::Message;
 
     use super::*;
+
+    #[test]
+    fn the_bytes_of_insights_are_golden() {
+        let mut counted = TableSettings::default();
+        counted.insights.set(None, None, UnixMillis(5));
+        counted.insights.set(Some("i".to_owned()), Some(InsightsMode::Throttled), UnixMillis(7));
+        let golden = [0x62, 2, 0x20, 5, 0x62, 9, 0x0a, 1, b'i', 0x10, 1, 0x18, 1, 0x20, 7];
+        assert_eq!(message(&counted).unwrap().encode_to_vec(), golden);
+        assert_eq!(level_of(&counted), FeatureLevel::INSIGHTS);
+        assert_eq!(settings(Settings::decode(&golden[..]).unwrap()), Some(counted));
+    }
 
     #[test]
     fn the_bytes_of_limits_for_partitions_are_golden() {

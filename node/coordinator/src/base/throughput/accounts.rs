@@ -9,7 +9,9 @@ use stator_capacity::{Bank, Limit, Till};
 use stator_model::{Access, Exceeded, TableId, ThroughputMode};
 use stator_replica::Published;
 
+use super::keys::{Keys, counted_keys};
 use super::subject;
+use crate::Environment;
 
 /// A table or an index, and reads or writes.
 pub(super) type AccountId = (TableId, Access);
@@ -23,6 +25,7 @@ pub(super) struct Account {
     /// The index of the newest catalog that the till was compared with.
     compared: AtomicU64,
     books: Mutex<Books>,
+    pub(super) keys: Keys,
     /// Held by the one request that asks the bank.
     pub(super) asking: tokio::sync::Mutex<()>,
 }
@@ -55,9 +58,9 @@ impl Accounts {
     /// An account, with the limit that it has in this view or in a newer one.
     pub(super) fn open(
         &self,
+        env: &impl Environment,
         view: &Published,
         id: AccountId,
-        now: impl FnOnce() -> Duration,
     ) -> Arc<Account> {
         let account = self.get(id).unwrap_or_else(|| {
             let mut all = self.0.write().unwrap_or_else(PoisonError::into_inner);
@@ -70,7 +73,7 @@ impl Accounts {
             Arc::clone(all.entry(id).or_default())
         });
         if account.compared.load(Ordering::Acquire) < view.index.get() {
-            account.compare(view, id, now());
+            account.compare(env, view, id);
         }
         account
     }
@@ -85,13 +88,17 @@ impl Account {
         self.books.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes a new till if the limit or the mode has changed.
-    fn compare(&self, view: &Published, (table, access): AccountId, now: Duration) {
+    /// Takes a new till if the limit or the mode has changed, and follows the setting of Contributor Insights.
+    fn compare(&self, env: &impl Environment, view: &Published, (table, access): AccountId) {
+        let now = env.now();
         let (mut books, mode) = (self.books(), view.catalog.throughput());
         let is_newest =
             self.compared.fetch_max(view.index.get(), Ordering::AcqRel) < view.index.get();
         let limit = subject(&view.catalog, table)
             .and_then(|(table, index)| Limit::of(table, index, access, mode));
+        if is_newest {
+            self.keys.set(counted_keys(&view.catalog, env.settings(), table));
+        }
         if is_newest && (mode, limit) != (books.mode, books.till.as_ref().map(Till::limit)) {
             let new = if mode == ThroughputMode::Ignore { Till::alone } else { Till::new };
             (books.mode, books.till) = (mode, limit.map(|limit| new(limit, now)));

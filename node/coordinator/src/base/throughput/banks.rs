@@ -92,7 +92,7 @@ fn grant(env: &impl Environment, id: AccountId, till: (NodeId, i64)) -> LeaderAn
             let (leads_since, now) = (replica.serves_since()?, env.now());
             let age = env.wall().0.saturating_sub(view.catalog.table(&id.0)?.created.0);
             let saves_since = leads_since.max(now.saturating_sub(Duration::from_millis(age)));
-            let account = env.shared().accounts.open(view, id, || now);
+            let account = env.shared().accounts.open(env, view, id);
             let mut books = account.books();
             let limit = books.till.as_ref()?.limit();
             // Another node has handed out the units since an earlier leadership.

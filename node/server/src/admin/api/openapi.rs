@@ -71,6 +71,8 @@ fn list(it: &mut Description) {
     it.add::<api::Partitions>("get /v1/partitions?after", "A page of partitions, after the one with this id");
     it.add::<Done>("post /v1/commands", "Changes a node, a replica, a leader or the cluster").with::<api::Command>();
     it.add::<api::Tables>("get /v1/tables?after", "A page of tables, after the one with this name");
+    it.add::<api::Table>("get /v1/tables/{name}", "A table, and how an object would declare it");
+    it.add::<api::HotKeys>("get /v1/tables/{name}/hot-keys", "The hottest and the most throttled keys of a table and of its indexes");
     it.add::<Done>("put /v1/tables/{name}", "Makes a table as an object describes it").with::<api::DeclareTable>();
     it.add::<Done>("post /v1/tables/{name}/release", "Releases a table from its object").with::<api::ReleaseTable>();
     it.add::<Done>("post /v1/tables/{name}/scale", "Changes the units of a table or an index").with::<api::ScaleUnits>();
