@@ -24,7 +24,6 @@ pub use self::counts::{Counts, Fate, Shown, of_node};
 pub use self::question::answer;
 pub use self::status::{all, not_found, probed};
 use self::subscriber::Subscriber;
-pub use self::subscriber::secrets_of;
 use crate::base::consumer::Waiter;
 use crate::base::{Backoff, leads};
 use crate::{Environment, Observation, Task, replica};

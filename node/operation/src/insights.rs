@@ -3,7 +3,7 @@
 //! A change takes effect at once, so only its own answer says ENABLING or DISABLING.
 
 use serde::de::MapAccess;
-use stator_catalog::{Catalog, Claim, Command, Refusal};
+use stator_catalog::{Catalog, Command, Refusal};
 use stator_model::insights::{InsightsMode, InsightsSetting, InsightsUpdate};
 use stator_model::{TableDescription, TableUpdate};
 use stator_protocol::{ApiError, JsonKind, JsonWriter, Scope, Shape, parse, read_members};
@@ -163,7 +163,7 @@ impl Update {
         let name = self.subject.find(catalog, service)?.0.name.clone();
         let insights = Some(InsightsUpdate::Set(self.subject.index.clone(), self.mode));
         let update = TableUpdate { insights, ..TableUpdate::default() };
-        Ok(Command::UpdateTable { name, claim: Claim::Client, update: update.into() })
+        Ok(Command::update_table(name, update))
     }
 
     pub(crate) fn refused(refusal: &Refusal) -> ApiError {

@@ -8,25 +8,13 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use stator_admin::api::Throughput;
 use stator_model::StoreUri;
 
-mod access_key;
 mod admin;
-mod archive;
-mod deleted_tables;
 mod recover;
-mod regions;
 mod sidecar;
-mod triggers;
 
-pub use access_key::{AccessKeyCommand, GrantOptions, TrustOptions};
-pub use admin::{Admin, AdminCommand};
-pub use archive::{
-    ArchiveCommand, BackupCommand, LostCluster, PutStore, RestoreCommand, StoreCommand,
-};
-pub use deleted_tables::DeletedTableCommand;
+pub use admin::Admin;
 pub use recover::Recover;
-pub use regions::RegionCommand;
 pub use sidecar::{Endpoint, Sidecar};
-pub use triggers::TriggerCommand;
 
 /// The data directory unless the command line names another.
 const DEFAULT_DATA: &str = "./stator-data";

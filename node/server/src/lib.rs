@@ -4,15 +4,15 @@
 //! around is decided elsewhere, in crates that never see any of these. In reading order: [`cli`], [`config`]
 //! and [`process`] (how it starts and stops), [`edge`] (the client port), [`node`] (the threads behind
 //! it), [`peer`] (messages between nodes), [`manifests`] (tables from files), [`admin`] and [`metrics`]
-//! (what an operator sees), [`commands`] (the command line of operators), [`clock`] and [`random`] (the only
+//! (what an operator sees), [`clock`] and [`random`] (the only
 //! places that read either).
 
 pub mod admin;
+mod admin_command;
 mod at_once;
 mod audit;
 pub mod cli;
 pub mod clock;
-pub mod commands;
 pub mod config;
 pub mod edge;
 mod greeting;
@@ -26,6 +26,7 @@ mod places;
 mod priority;
 pub mod process;
 pub mod random;
+mod recover;
 mod regions;
 mod reset;
 mod sidecar;

@@ -17,7 +17,6 @@
 //! undo each other's work. With `--manifests-seed-only` no table is owned, and a manifest makes its
 //! table once. Nothing here survives a restart; the next start compares again.
 
-mod files;
 mod owners;
 mod plan;
 mod triggers;
@@ -32,20 +31,20 @@ use std::time::Duration;
 use stator_admin::triggers::TriggerManifest;
 use stator_admin::{DeclaredTable, Manifest, Remark};
 use stator_catalog::Command;
+use stator_commands::manifest_files::{Contents, Files};
+use stator_commands::output::Chain;
 use stator_coordinator::declared::new_table;
 use stator_coordinator::tables::decide;
 use stator_model::{TableOwner, TableUpdate};
 use stator_operation::{create_table, update_table};
 use stator_protocol::ApiError;
 
-pub use files::Error;
 pub use owners::Owners;
+pub use stator_commands::manifest_files::Error;
 
-use self::files::{Contents, Files};
 use self::plan::{Action, Mode, Reason, Succession, plan, succeed};
 use self::watch::Watch;
 use crate::node::{Node, PARTITIONS};
-use crate::process::Chain;
 use crate::{clock, random};
 
 /// After this long without any progress, what is left is put off.
@@ -224,14 +223,6 @@ impl Manifests {
         let (tables, refused) = (self.wanted.len(), refused.len());
         tracing::info!(tables, created, updated, refused, "manifests are carried out");
     }
-}
-
-/// The triggers in some files or folders, with their Secrets.
-///
-/// # Errors
-/// The first thing that is wrong with a file.
-pub(crate) fn triggers_in(paths: &[PathBuf]) -> Result<Vec<TriggerManifest>, Error> {
-    Ok(Files::read(paths)?.manifests()?.triggers)
 }
 
 /// Says what a person should know of files that are good.

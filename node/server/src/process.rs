@@ -32,6 +32,7 @@ use std::time::Duration;
 
 use stator_admin::DeclaredTable;
 use stator_admin::api::{self, Throughput};
+use stator_commands::output::{Chain, println};
 use stator_coordinator::admin::{Order, operate};
 use stator_operation::ServiceInfo;
 use tracing::subscriber::set_global_default;
@@ -50,7 +51,7 @@ use crate::greeting::{greeting, place};
 use crate::manifests::{self, Manifests};
 use crate::node::{self, Node, data_dir};
 use crate::peer::TlsError;
-use crate::{clock, commands, config};
+use crate::{admin_command, clock, config, recover};
 
 /// The process could not start.
 const EXIT_START: u8 = 1;
@@ -141,8 +142,8 @@ pub fn run(cli: Cli) -> ExitCode {
         Command::Dev(options) => end(options.log_format, false, || dev(&options)),
         Command::Serve(options) => end(options.log_format, true, || member::serve(&options)),
         Command::Sidecar(options) => end(options.log_format, false, || sidecar::run(&options)),
-        Command::Admin(options) => commands::run(&options),
-        Command::Recover(options) => commands::recover::run(&options),
+        Command::Admin(options) => admin_command::run(&options),
+        Command::Recover(options) => recover::run(&options),
     }
 }
 
@@ -232,32 +233,11 @@ fn dev(options: &Dev) -> Result<(), StartError> {
     Ok(())
 }
 
-/// Prints a line. It need not be read: a closed pipe is no reason to stop.
-pub(crate) fn println(text: &str) {
-    let mut out = io::stdout().lock();
-    let _ = writeln!(out, "{text}").and_then(|()| out.flush());
-}
-
 /// Says why the process does not start: to a person, or as a line like all others to a program.
 fn complain(error: &(dyn Error + 'static), format: LogFormat) {
     match format {
         LogFormat::Text => _ = writeln!(io::stderr(), "stator-node: {}", Chain(error)),
         LogFormat::Json => tracing::error!(error = %Chain(error), "cannot start"),
-    }
-}
-
-/// An error with what caused it, on one line.
-pub(crate) struct Chain<'a>(pub(crate) &'a (dyn Error + 'static));
-
-impl std::fmt::Display for Chain<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}", self.0)?;
-        let mut cause = self.0.source();
-        while let Some(error) = cause {
-            write!(f, " ({error})")?;
-            cause = error.source();
-        }
-        Ok(())
     }
 }
 

@@ -23,7 +23,7 @@ pub use failure::{Cause, Failure};
 pub use filter::Filter;
 pub use leases::Leases;
 pub use record::Record;
-pub use settings::{OnFailure, Settings, parse_time};
+pub use settings::{OnFailure, Settings, parse_time, secrets_of};
 pub use target::{Aws, AwsKey, Http, Kafka, Protocol, Target};
 
 use stator_admin::Violation;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stator_admin::Violation;
-use stator_admin::api::trigger::{BodyFormat, TargetSpec, TriggerSpec};
+use stator_admin::api::trigger::{BodyFormat, DeclareTrigger, TargetSpec, TriggerSpec};
 use stator_model::trigger::Secrets;
 use stator_model::{STREAM_RETENTION_MILLIS, UnixMillis};
 
@@ -12,6 +12,19 @@ use crate::{Filter, Protocol, Target, within, wrong};
 
 const BATCH_SIZE: u32 = 100;
 const FILTERS: usize = 5;
+
+/// The Secrets of a declaration, as the catalog keeps them: only those that it names.
+pub fn secrets_of(declared: &DeclareTrigger) -> Secrets {
+    let named = declared
+        .secrets
+        .iter()
+        .filter(|(name, _)| declared.spec.secret_names().any(|it| it == *name));
+    named
+        .map(|(name, all)| {
+            (name.clone(), all.iter().map(|(key, value)| (key.clone(), value.0.clone())).collect())
+        })
+        .collect()
+}
 
 /// See the module.
 #[derive(Clone, Debug)]

@@ -14,7 +14,7 @@ use stator_trigger::{Settings, parse_time};
 
 use super::{Answer, decide, decided, not_leader};
 use crate::base::catalog::leads_catalog;
-use crate::triggers::{not_found, secrets_of};
+use crate::triggers::not_found;
 use crate::{Environment, agreed};
 
 /// As those of objects in Kubernetes.
@@ -85,7 +85,7 @@ fn declare(
             "the name of a trigger has 1 to {NAME_CHARS} of a-z, 0-9, '.' and '-'"
         )));
     }
-    let (spec, secrets) = (&declared.spec, secrets_of(declared));
+    let (spec, secrets) = (&declared.spec, stator_trigger::secrets_of(declared));
     Settings::of(spec, &secrets, &here.service().region).map_err(bad)?;
     let known = catalog.trigger(name).map(|(_, it)| &**it);
     known.filter(|_| declared.object.is_none()).map(check_not_owned).transpose()?;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use stator_admin::api::trigger::{DeclareTrigger, TriggerSpec};
-use stator_model::trigger::{KinesisDestination, Secrets, Subscription, Trigger};
+use stator_admin::api::trigger::TriggerSpec;
+use stator_model::trigger::{KinesisDestination, Subscription, Trigger};
 use stator_model::{DescriptionVersion, StreamView, TableDescription, TableId, Timestamp};
 use stator_operation::streams::Event;
 use stator_replica::trigger::Change;
@@ -41,19 +41,6 @@ pub(super) struct Subscriber {
     pub(super) entry: Entry,
     pub(super) spec: TriggerSpec,
     pub(super) settings: Settings,
-}
-
-/// The Secrets of a declaration, as the catalog keeps them: only those that it names.
-pub fn secrets_of(declared: &DeclareTrigger) -> Secrets {
-    let named = declared
-        .secrets
-        .iter()
-        .filter(|(name, _)| declared.spec.secret_names().any(|it| it == *name));
-    named
-        .map(|(name, all)| {
-            (name.clone(), all.iter().map(|(key, value)| (key.clone(), value.0.clone())).collect())
-        })
-        .collect()
 }
 
 impl Subscriber {

@@ -1,21 +1,9 @@
 //! Triggers from manifests. They are declared after the tables, and one whose document goes away is deleted.
 
 use stator_admin::triggers::TriggerManifest;
-use stator_admin::{Error, Problem};
 use stator_coordinator::admin::{Order, TriggerOrder, operate};
-use stator_coordinator::triggers::secrets_of;
-use stator_trigger::Settings;
 
 use crate::node::Node;
-
-/// Whether the cluster would take its settings.
-pub(super) fn check(manifest: &TriggerManifest) -> Result<(), Error> {
-    let checked = Settings::of(&manifest.trigger.spec, &secrets_of(&manifest.trigger), "any");
-    checked.map(drop).map_err(|violation| Error {
-        place: manifest.place.clone(),
-        problem: Problem::Invalid(vec![violation]),
-    })
-}
 
 /// Makes the triggers so. `before` are those of the files as they were. What is refused is logged.
 pub(super) async fn apply(node: &Node, before: &[TriggerManifest], all: &[TriggerManifest]) {

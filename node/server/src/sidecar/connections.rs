@@ -17,6 +17,7 @@ use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, RootCertStore};
+use stator_commands::output::Chain;
 use stator_protocol::sidecar::{MODE, Mode, NODE};
 use stator_sidecar::{Destination, Failure};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -29,7 +30,6 @@ use crate::cli::Endpoint;
 use crate::clock;
 use crate::lines::Lines;
 use crate::peer::tls::{self, Time};
-use crate::process::Chain;
 
 /// How long it may take to make a connection, with TLS and the greeting.
 const CONNECT_TIME: Duration = Duration::from_secs(2);

@@ -6,6 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use stator_commands::output::Chain;
 use stator_policy::DEFAULT_ACCOUNT;
 use stator_protocol::signature::{BodyHash, Signer};
 use stator_protocol::{ApiError, ErrorCode};
@@ -13,7 +14,6 @@ use stator_sidecar::{Answer, Failure};
 
 use super::Error;
 use crate::peer::tls::read_file;
-use crate::process::Chain;
 use crate::{cli, clock};
 
 /// How long a session lasts. It is renewed after half of that.

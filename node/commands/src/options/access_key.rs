@@ -1,4 +1,4 @@
-//! The command line of `stator-node admin access-key`.
+//! The command line of `admin access-key`.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! The commands of `stator-node admin` about deleted tables that are kept for their streams.
+//! The commands of `admin` about deleted tables that are kept for their streams.
 
 use clap::Subcommand;
 

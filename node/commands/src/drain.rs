@@ -7,6 +7,7 @@ use stator_admin::api::{CatalogRole, Node, NodeState};
 
 use super::error::Error;
 use super::{AdminCli, find};
+use crate::output::program;
 
 /// How often to check how far it is.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
@@ -65,7 +66,10 @@ fn progress(node: &Node, nodes: &[Node]) -> String {
     let active = nodes.iter().filter(|node| node.state == NodeState::Active).count();
     match (replicas, node.role) {
         (0, CatalogRole::Learner) => {
-            format!("{name}: nothing is left; stop it, then `stator-node admin remove {name}`")
+            format!(
+                "{name}: nothing is left; stop it, then `{program} admin remove {name}`",
+                program = program()
+            )
         }
         (0, CatalogRole::Voter) => format!(
             "{name}: no replica is left, but it votes in the catalog, and no ACTIVE node can take \
@@ -82,7 +86,8 @@ fn progress(node: &Node, nodes: &[Node]) -> String {
 fn goes_on(name: &str, options: &str) -> String {
     format!(
         "\nthe draining of {name} goes on without you. Watch it again:\n  \
-         stator-node admin {options} drain {name}\nTake it back:\n  \
-         stator-node admin {options} activate {name}"
+         {program} admin {options} drain {name}\nTake it back:\n  \
+         {program} admin {options} activate {name}",
+        program = program()
     )
 }

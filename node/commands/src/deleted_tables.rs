@@ -5,7 +5,7 @@ use stator_model::UnixMillis;
 
 use super::error::Error;
 use super::{AdminCli, plain, show};
-use crate::cli::DeletedTableCommand;
+use crate::options::DeletedTableCommand;
 
 impl AdminCli {
     pub(super) async fn deleted_table(&self, command: &DeletedTableCommand) -> Result<(), Error> {

@@ -1,4 +1,4 @@
-//! `stator-node admin trigger`.
+//! `admin trigger`.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! `stator-node admin`: the admin API on the command line.
+//! `admin` of `stator-node` and of `stator`: the admin API on the command line.
 //!
 //! It turns names into ids, and adds to each command the generation or the epoch that it is decided from: if that has changed meanwhile, nodes
 //! refuse the command, and the user looks again. It keeps no state: what a command starts goes on in the cluster when this process ends.
@@ -12,16 +12,18 @@ mod deleted_tables;
 mod drain;
 mod error;
 mod find;
+mod hot_keys;
+pub mod manifest_files;
 mod object_store;
-pub(crate) mod recover;
+pub mod options;
+pub mod output;
 mod regions;
 mod scrub;
-mod show;
-mod target;
-mod tasks;
+pub mod show;
+pub mod system;
+pub mod tasks;
 mod triggers;
 
-use std::io::{self, Write};
 use std::process::ExitCode;
 
 use serde::Serialize;
@@ -33,42 +35,13 @@ use stator_admin_client::{Client, Error as RequestError};
 use stator_model::PartitionId;
 
 use self::error::Error;
-use self::target::Target;
-use crate::cli::{Admin, AdminCommand};
-use crate::clock;
-use crate::process::println;
+use self::options::AdminCommand;
+use self::output::{fail, println, report};
 
-const EXIT_FAILED: u8 = 1;
+/// A command has failed.
+pub const EXIT_FAILED: u8 = 1;
 /// A command needs a further option.
 const EXIT_USAGE: u8 = 2;
-
-/// Carries out the command line.
-pub(crate) fn run(options: &Admin) -> ExitCode {
-    let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
-        Ok(runtime) => runtime,
-        Err(error) => return fail(&error, EXIT_FAILED),
-    };
-    let Target { client, options: target } = match Target::of(options) {
-        Ok(target) => target,
-        Err(error) => return fail(&error, EXIT_FAILED),
-    };
-    let cli = AdminCli { client, target, json: options.json };
-    match runtime.block_on(cli.answer_by_name(&options.command)) {
-        Ok(code) => code,
-        Err(error) => fail(&error, EXIT_FAILED),
-    }
-}
-
-fn fail(error: &dyn std::error::Error, code: u8) -> ExitCode {
-    report(&format!("stator-node: {error}"));
-    ExitCode::from(code)
-}
-
-/// Prints progress or a problem, apart from the answer.
-fn report(line: &str) {
-    // Standard error may be closed.
-    let _ = writeln!(io::stderr(), "{line}");
-}
 
 /// A name or an id, if it can stand in the path of a request.
 fn plain(name: &str) -> Result<&str, Error> {
@@ -78,14 +51,21 @@ fn plain(name: &str) -> Result<&str, Error> {
 }
 
 /// The node that answers, and how its answers are printed.
-struct AdminCli {
-    client: Client,
-    /// The options that name this node.
-    target: String,
-    json: bool,
+pub struct AdminCli {
+    /// The client of that one node.
+    pub client: Client,
+    /// The options that name it.
+    pub target: String,
+    /// Whether answers are for programs.
+    pub json: bool,
 }
 
 impl AdminCli {
+    /// Carries out a command, and reports why if it fails.
+    pub async fn run(&self, command: &AdminCommand) -> ExitCode {
+        self.answer_by_name(command).await.unwrap_or_else(|error| fail(&error))
+    }
+
     /// Puts the names of nodes in the place of their ids if a command is refused.
     async fn answer_by_name(&self, command: &AdminCommand) -> Result<ExitCode, Error> {
         let answered = self.answer(command).await;
@@ -105,7 +85,7 @@ impl AdminCli {
                 // A node of an earlier version does not list them.
                 let failing = self.client.tasks().await.map(|all| tasks::failing(&all));
                 let failing = failing.unwrap_or_default();
-                self.show(&status, || show::status(&status, &nodes.nodes, failing, clock::wall()));
+                self.show(&status, || show::status(&status, &nodes.nodes, failing, system::now()));
             }
             AdminCommand::Tasks => {
                 let all = self.client.tasks().await?;
@@ -122,7 +102,7 @@ impl AdminCli {
             }
             AdminCommand::Nodes => {
                 let nodes = self.client.nodes().await?;
-                self.show(&nodes, || show::nodes(&nodes.nodes, clock::wall()));
+                self.show(&nodes, || show::nodes(&nodes.nodes, system::now()));
             }
             AdminCommand::Tables => {
                 let tables = self.client.tables().await?;
@@ -137,8 +117,9 @@ impl AdminCli {
             }
             AdminCommand::Slow => {
                 let slow = self.client.slow().await?;
-                self.show(&slow, || show::slow(&slow.requests, clock::wall()));
+                self.show(&slow, || show::slow(&slow.requests, system::now()));
             }
+            AdminCommand::HotKeys { table } => self.hot_keys(table.as_deref()).await?,
             AdminCommand::Drain { node, no_wait } => return self.drain(node, !no_wait).await,
             AdminCommand::Activate { node } => {
                 let node = self.node(node).await?;

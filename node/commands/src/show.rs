@@ -6,6 +6,8 @@ use stator_admin::api::{
 };
 use stator_model::{NodeId, UnixMillis};
 
+use crate::output::program;
+
 /// How many digits of a range's ends are printed: enough to distinguish the partitions of a table.
 const SHOWN_DIGITS: usize = 16;
 /// A step of a slow request is printed if it took at least one part in so many of its time.
@@ -24,8 +26,10 @@ pub(super) fn status(
     );
     let level = match status.possible_level > status.feature_level {
         true => format!(
-            "{}; all nodes allow {}: `stator-node admin raise-level`",
-            status.feature_level, status.possible_level
+            "{}; all nodes allow {}: `{program} admin raise-level`",
+            status.feature_level,
+            status.possible_level,
+            program = program()
         ),
         false => status.feature_level.to_string(),
     };
@@ -165,7 +169,8 @@ pub(super) fn meaning_of_lost(node: &Node) -> String {
     let Node { name, id, replicas, .. } = node;
     let reached = match node.reached {
         true => format!(
-            "\n{name} is reached right now. If its disk is well, use `stator-node admin drain {name}` instead."
+            "\n{name} is reached right now. If its disk is well, use `{program} admin drain {name}` instead.",
+            program = program()
         ),
         false => String::new(),
     };
@@ -224,7 +229,7 @@ pub(super) fn or_dash(text: &str) -> String {
 }
 
 /// Aligns the columns of these rows.
-pub(super) fn table(rows: Vec<Vec<String>>) -> String {
+pub fn table(rows: Vec<Vec<String>>) -> String {
     let columns = rows.iter().map(Vec::len).max().unwrap_or(0);
     let cells = |column: usize| rows.iter().filter_map(move |row| row.get(column));
     let widths: Vec<usize> = (0..columns)
@@ -240,7 +245,7 @@ pub(super) fn table(rows: Vec<Vec<String>>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::commands::find::tests::described;
+    use crate::find::tests::described;
 
     #[test]
     fn columns_stand_under_each_other() {

@@ -7,6 +7,7 @@ use stator_admin::api::{NodeScrub, Scrub, ScrubProgress};
 
 use super::error::Error;
 use super::{AdminCli, EXIT_FAILED, report};
+use crate::output::program;
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
@@ -57,7 +58,10 @@ fn summary(scrub: &Scrub) -> String {
     }
     let (done, _) = counts(scrub);
     let ending = match each(scrub).any(|it| !it.found.is_empty()) {
-        true => "; `stator-node admin status` shows what is not repaired yet",
+        true => &format!(
+            "; `{program} admin status` shows what is not repaired yet",
+            program = program()
+        ),
         false if lines.is_empty() => ", and all are sound",
         false => "",
     };

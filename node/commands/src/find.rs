@@ -28,7 +28,7 @@ pub(super) mod tests {
 
     use super::*;
 
-    pub(in crate::commands) fn described(id: u64, name: &str, state: NodeState) -> Node {
+    pub(crate) fn described(id: u64, name: &str, state: NodeState) -> Node {
         Node {
             id: Id(NodeId::new(id)),
             name: name.to_owned(),

@@ -1,4 +1,4 @@
-//! The commands of `stator-node admin` about object stores, backups and restores.
+//! The commands of `admin` about object stores, backups and restores.
 
 use std::path::PathBuf;
 
@@ -20,7 +20,7 @@ pub enum StoreCommand {
     },
 }
 
-/// Options of `stator-node admin object-store put`.
+/// Options of `admin object-store put`.
 #[derive(Clone, Debug, PartialEq, Eq, Args)]
 pub struct PutStore {
     /// Its name

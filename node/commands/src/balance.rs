@@ -3,6 +3,7 @@
 use stator_admin::api::{Balance, Node, NodeBurden, PlannedMove};
 
 use super::show;
+use crate::output::program;
 
 pub(super) fn plan(plan: &Balance, nodes: &[Node]) -> String {
     let burden = |node: &Node| {
@@ -37,7 +38,10 @@ pub(super) fn plan(plan: &Balance, nodes: &[Node]) -> String {
         }
     });
     if plan.is_paused {
-        parts.push("balancing is paused: `stator-node admin balance --resume`".to_owned());
+        parts.push(format!(
+            "balancing is paused: `{program} admin balance --resume`",
+            program = program()
+        ));
     } else if plan.waits_for_repairs {
         parts
             .push("these moves wait until lost, absent and draining nodes are replaced".to_owned());

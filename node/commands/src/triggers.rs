@@ -9,8 +9,9 @@ use stator_admin::triggers::TriggerManifest;
 
 use super::error::Error;
 use super::{AdminCli, EXIT_FAILED, plain, report, show};
-use crate::cli::TriggerCommand;
-use crate::manifests;
+use crate::manifest_files::Files;
+use crate::options::TriggerCommand;
+use crate::output::program;
 
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// How many looks a new trigger may take until all partitions work for it.
@@ -55,7 +56,7 @@ impl AdminCli {
 
     /// Fails unless all of them work or are paused. They stay declared all the same.
     async fn apply_triggers(&self, files: &[PathBuf]) -> Result<ExitCode, Error> {
-        let all = Some(manifests::triggers_in(files)?)
+        let all = Some(Files::read(files)?.manifests()?.triggers)
             .filter(|it| !it.is_empty())
             .ok_or(Error::NoTrigger)?;
         let mut triggers = Vec::new();
@@ -88,7 +89,9 @@ impl AdminCli {
             }
         }
         self.show(&run, || format!("{} of {} batches are sent", run.sent, run.total));
-        run.problem.iter().for_each(|why| report(&format!("stator-node: {why}")));
+        run.problem
+            .iter()
+            .for_each(|why| report(&format!("{program}: {why}", program = program())));
         Ok(if run.problem.is_none() { ExitCode::SUCCESS } else { ExitCode::from(EXIT_FAILED) })
     }
 }

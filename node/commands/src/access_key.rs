@@ -13,8 +13,8 @@ use stator_catalog::{AccessKeyId, Secret};
 
 use super::error::Error;
 use super::{AdminCli, EXIT_FAILED, report};
-use crate::cli::{AccessKeyCommand, GrantOptions, TrustOptions};
-use crate::{clock, random};
+use crate::options::{AccessKeyCommand, GrantOptions, TrustOptions};
+use crate::system;
 
 mod words;
 
@@ -33,7 +33,7 @@ impl AdminCli {
         let known = self.client.access_keys().await?;
         let keys = &*known.access_keys;
         match command {
-            AccessKeyCommand::List => self.show(&known, || words::list(keys, clock::wall())),
+            AccessKeyCommand::List => self.show(&known, || words::list(keys, system::now())),
             AccessKeyCommand::Put { id, secret_from_stdin, grant } => {
                 let id = AccessKeyId::new(id.clone().unwrap_or_else(|| generate::<20>(IDS)))?;
                 self.put(id.as_str(), *secret_from_stdin, grant).await?;
@@ -134,7 +134,7 @@ impl AdminCli {
 }
 
 fn has_expired(key: &AccessKey) -> bool {
-    key.grant.iter().filter_map(|it| it.expires).any(|end| end <= clock::wall().0)
+    key.grant.iter().filter_map(|it| it.expires).any(|end| end <= system::now().0)
 }
 
 fn find<'a>(keys: &'a [AccessKey], id: &str) -> Result<&'a AccessKey, Error> {
@@ -155,7 +155,7 @@ fn change(options: &GrantOptions) -> Result<KeyChange, Error> {
         remove_policy: options.no_policy,
         tags: options.tag.iter().cloned().collect(),
         remove_tags: options.remove_tag.clone(),
-        expires: options.expires_in.map(|seconds| clock::wall().0 + u64::from(seconds) * 1000),
+        expires: options.expires_in.map(|seconds| system::now().0 + u64::from(seconds) * 1000),
         remove_expiry: options.no_expiry,
         ..KeyChange::default()
     })
@@ -190,7 +190,7 @@ const SECRETS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxy
 /// Random characters of an alphabet. Its length divides 256, so that all are equally likely.
 fn generate<const N: usize>(alphabet: &[u8]) -> String {
     let character = |byte: u8| alphabet.iter().cycle().nth(byte.into()).copied().map(char::from);
-    random::secret::<N>().into_iter().filter_map(character).collect()
+    system::secret::<N>().into_iter().filter_map(character).collect()
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use stator_model::object_store::CREDENTIALS;
 
 use super::error::Error;
 use super::{AdminCli, EXIT_FAILED, show};
-use crate::cli::{PutStore, StoreCommand};
+use crate::options::{PutStore, StoreCommand};
 
 /// The most bytes that are read of a file: more than any field may have.
 const FILE_BYTES: u64 = 128 * 1024;

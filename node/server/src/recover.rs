@@ -12,14 +12,14 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use stator_catalog::{Catalog, NodeDescription};
+use stator_commands::output::{Chain, println};
+use stator_commands::{EXIT_FAILED, show};
 use stator_model::{NodeId, TableId};
 use stator_replica::recover::{End, Fate, Survivor};
 
-use super::{EXIT_FAILED, show};
 use crate::cli::Recover;
 use crate::config::{self, Config};
 use crate::node::{self, Stopped};
-use crate::process::{Chain, println};
 
 /// How long to wait for an answer of a node that should be gone.
 const CONNECT_TIME: Duration = Duration::from_secs(1);

@@ -3,6 +3,7 @@
 use stator_admin::api::{NodeTasks, Task, Tasks};
 
 use super::show;
+use crate::output::program;
 
 /// Failing tasks that `status` names, at most.
 const NAMED: usize = 10;
@@ -34,7 +35,7 @@ pub(super) fn table(all: &Tasks) -> String {
 }
 
 /// A line for each of the first tasks that fail.
-pub(super) fn failing(all: &Tasks) -> Vec<String> {
+pub fn failing(all: &Tasks) -> Vec<String> {
     let line = |(node, task): (&str, &Task)| {
         let name = format!("{} {}", task.kind, task.subject);
         Some(format!("{} on {node}: {}", name.trim_end(), task.last_error.as_ref()?))
@@ -42,7 +43,7 @@ pub(super) fn failing(all: &Tasks) -> Vec<String> {
     let mut lines: Vec<String> = each(all).filter_map(line).collect();
     if let more @ 1.. = lines.len().saturating_sub(NAMED) {
         lines.truncate(NAMED);
-        lines.push(format!("{more} more: `stator-node admin tasks`"));
+        lines.push(format!("{more} more: `{program} admin tasks`", program = program()));
     }
     lines
 }

@@ -12,8 +12,8 @@ use stator_model::UnixMillis;
 use super::cluster_restore::Mode;
 use super::error::Error;
 use super::{AdminCli, EXIT_FAILED, plain, report, show};
-use crate::cli::{ArchiveCommand, BackupCommand, RestoreCommand};
-use crate::random;
+use crate::options::{ArchiveCommand, BackupCommand, RestoreCommand};
+use crate::system;
 
 impl AdminCli {
     pub(super) async fn backup(&self, command: &BackupCommand) -> Result<(), Error> {
@@ -24,7 +24,7 @@ impl AdminCli {
             }
             BackupCommand::Create { table, name, object_store } => {
                 let new = NewBackup {
-                    object: format!("admin-{:032x}", u128::from_be_bytes(random::secret())),
+                    object: format!("admin-{:032x}", u128::from_be_bytes(system::secret())),
                     table: table.clone(),
                     name: name.clone(),
                     object_store: object_store.clone(),

@@ -1,11 +1,12 @@
-//! The files that `--manifests` names, and their bytes.
+//! The files of manifests that a command line names, and their bytes.
 
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use stator_admin::triggers::{Found, TriggerManifest};
-use stator_admin::{FILE_BYTES, Manifest, Remark, check_unique, read};
+use stator_admin::{FILE_BYTES, Manifest, Problem, Remark, check_unique, read};
+use stator_trigger::{Settings, secrets_of};
 
 /// Stands for standard input.
 const STDIN: &str = "-";
@@ -61,14 +62,14 @@ pub enum Error {
 
 /// Files and what is in them.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Files(Vec<(PathBuf, Vec<u8>)>);
+pub struct Files(Vec<(PathBuf, Vec<u8>)>);
 
 impl Files {
     /// Reads each file, and of each folder the files that are meant, by name.
     ///
     /// # Errors
     /// If one cannot be read, or there is too much.
-    pub(super) fn read(paths: &[PathBuf]) -> Result<Self, Error> {
+    pub fn read(paths: &[PathBuf]) -> Result<Self, Error> {
         Self::default().read_again(paths)
     }
 
@@ -76,7 +77,7 @@ impl Files {
     ///
     /// # Errors
     /// As [`read`](Self::read).
-    pub(super) fn read_again(&self, paths: &[PathBuf]) -> Result<Self, Error> {
+    pub fn read_again(&self, paths: &[PathBuf]) -> Result<Self, Error> {
         let mut files: Vec<(PathBuf, Vec<u8>)> = Vec::new();
         let mut total = 0;
         for path in paths {
@@ -107,7 +108,7 @@ impl Files {
     ///
     /// # Errors
     /// The first thing that is wrong with one of them.
-    pub(super) fn manifests(&self) -> Result<Contents, Error> {
+    pub fn manifests(&self) -> Result<Contents, Error> {
         let (mut manifests, mut remarks, mut triggers) = (Vec::new(), Vec::new(), Found::default());
         for (path, bytes) in &self.0 {
             let name = path.to_string_lossy();
@@ -122,16 +123,28 @@ impl Files {
         }
         check_unique(&manifests)?;
         let triggers = triggers.resolve()?;
-        triggers.iter().try_for_each(super::triggers::check)?;
+        triggers.iter().try_for_each(check)?;
         Ok(Contents { manifests, triggers, remarks })
     }
 }
 
 /// What files say.
-pub(super) struct Contents {
-    pub(super) manifests: Vec<Manifest>,
-    pub(super) triggers: Vec<TriggerManifest>,
-    pub(super) remarks: Vec<Remark>,
+pub struct Contents {
+    /// The tables.
+    pub manifests: Vec<Manifest>,
+    /// The triggers.
+    pub triggers: Vec<TriggerManifest>,
+    /// What a person should know of them.
+    pub remarks: Vec<Remark>,
+}
+
+/// Whether the cluster would take the settings of a trigger.
+fn check(manifest: &TriggerManifest) -> Result<(), stator_admin::Error> {
+    let checked = Settings::of(&manifest.trigger.spec, &secrets_of(&manifest.trigger), "any");
+    checked.map(drop).map_err(|violation| stator_admin::Error {
+        place: manifest.place.clone(),
+        problem: Problem::Invalid(vec![violation]),
+    })
 }
 
 /// The file itself, or the files of a folder, in byte order of their names.

@@ -12,7 +12,8 @@ use stator_model::UnixMillis;
 
 use super::error::Error;
 use super::{AdminCli, EXIT_FAILED, EXIT_USAGE, plain, report, show};
-use crate::cli::LostCluster;
+use crate::options::LostCluster;
+use crate::output::program;
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
@@ -51,10 +52,9 @@ impl AdminCli {
             back = self.take_steps(lost, &plan, &[RestoreStep::Begin, RestoreStep::Finish]).await?;
             self.done(|| {
                 format!(
-                    "{back} tables are back. Their items do not expire until you run: stator-node admin restore release-expiry {} \
+                    "{back} tables are back. Their items do not expire until you run: {program} admin restore release-expiry {} \
                      --object-store {}",
-                    lost.cluster, lost.object_store
-                )
+                    lost.cluster, lost.object_store, program = program())
             });
         }
         Ok(exit_code(back == plan.tables.len() + plan.lost.len()))

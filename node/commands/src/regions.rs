@@ -6,7 +6,7 @@ use stator_admin::api::{DeclareRemote, DeclareReplicas, Regions, Remote, Replica
 use super::error::Error;
 use super::object_store::read;
 use super::{AdminCli, plain, show};
-use crate::cli::RegionCommand;
+use crate::options::RegionCommand;
 
 impl AdminCli {
     pub(super) async fn region(&self, command: &RegionCommand) -> Result<(), Error> {

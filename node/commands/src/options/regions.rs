@@ -1,4 +1,4 @@
-//! The commands of `stator-node admin` about other regions.
+//! The commands of `admin` about other regions.
 
 use std::path::PathBuf;
 
