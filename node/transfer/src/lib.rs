@@ -4,6 +4,8 @@
 //! [`Reader`], which gives its rows. Bytes come in and go out: nothing here does I/O, reads a clock or
 //! knows a table.
 //!
+//! Local files, which people load and dump, have more forms: see [`Reader::of_local_file`] and [`text`].
+//!
 //! Files of imports are untrusted. A reader never panics, holds one row at a time, and does a limited
 //! amount of work in each step, whatever the file unpacks to.
 
@@ -11,6 +13,7 @@ mod layout;
 mod manifest;
 mod provenance;
 mod read;
+pub mod text;
 mod write;
 
 pub use layout::{Layout, Summary, is_data};

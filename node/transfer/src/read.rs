@@ -23,6 +23,7 @@ mod fault;
 mod ion;
 mod json;
 mod lines;
+mod local_json;
 mod records;
 mod unpack;
 
@@ -73,6 +74,20 @@ pub struct Reader {
 enum Format {
     Csv(Csv),
     Records(Records),
+    /// The first line with text decides. It has the keys, and how many are required.
+    Unknown(Vec<KeyAttribute>, usize),
+}
+
+impl Format {
+    /// That of a local file that begins with this line.
+    fn of(line: &[u8], keys: &[KeyAttribute], required: usize) -> Option<Self> {
+        Some(match line.trim_ascii_start() {
+            [] => return None,
+            [b'{' | b'[', ..] => Self::Records(Records::new(Syntax::LocalJson(keys.to_vec()))),
+            [b'$', b'i', b'o', b'n', b'_', ..] => Self::Records(Records::new(Syntax::Ion)),
+            _ => Self::Csv(Csv::of_local_file(line, keys, required)),
+        })
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -92,15 +107,26 @@ impl Reader {
         keys: &[KeyAttribute],
         required: usize,
     ) -> Self {
+        let format = match format {
+            InputFormat::Csv(options) => Format::Csv(Csv::new(options, keys, required)),
+            InputFormat::DynamoDbJson => Format::Records(Records::new(Syntax::Json)),
+            InputFormat::Ion => Format::Records(Records::new(Syntax::Ion)),
+        };
+        Self::with(format, Some(compression))
+    }
+
+    /// A reader for a file of any format and compression. It also finds the delimiter of CSV, takes JSON without types or wrappers, and
+    /// reads back what [`text`](crate::text) writes.
+    pub fn of_local_file(keys: &[KeyAttribute], required: usize) -> Self {
+        Self::with(Format::Unknown(keys.to_vec(), required), None)
+    }
+
+    fn with(format: Format, compression: Option<Compression>) -> Self {
         Self {
             unpacker: Unpacker::new(compression),
             decoder: Decoder::default(),
             lines: Lines::default(),
-            format: match format {
-                InputFormat::Csv(options) => Format::Csv(Csv::new(options, keys, required)),
-                InputFormat::DynamoDbJson => Format::Records(Records::new(Syntax::Json)),
-                InputFormat::Ion => Format::Records(Records::new(Syntax::Ion)),
-            },
+            format,
             phase: Phase::Unpacking,
             text_bytes: 0,
             barren_bytes: 0,
@@ -151,12 +177,20 @@ impl Reader {
             }
             let (number, line) = self.lines.next(self.phase == Phase::Draining)?;
             self.barren_bytes += line.len() as u64;
+            if let (Format::Unknown(keys, required), Line::Whole(text)) = (&self.format, &line)
+                && let Some(format) = Format::of(text, keys, *required)
+            {
+                self.format = format;
+            }
             let row = match (&mut self.format, line) {
                 (Format::Csv(csv), Line::Whole(text)) => csv.line(number, text),
                 (Format::Records(records), Line::Whole(text)) => records.line(number, text),
                 (Format::Csv(csv), Line::TooLong) => Some(csv.too_long(number)),
                 (Format::Records(records), Line::TooLong) => Some(records.too_long(number)),
-                (_, Line::Skipped(_)) => None,
+                (Format::Unknown(..), Line::TooLong) => {
+                    Some(Row { line: number, item: Err(Fault::OneLine) })
+                }
+                (Format::Unknown(..), Line::Whole(_)) | (_, Line::Skipped(_)) => None,
             };
             if row.is_some() {
                 return row;
@@ -170,6 +204,7 @@ impl Reader {
             let last = match &mut self.format {
                 Format::Csv(csv) => csv.end(),
                 Format::Records(records) => records.end(),
+                Format::Unknown(..) => None,
             };
             return last.map_or(Step::End, Step::Row);
         }

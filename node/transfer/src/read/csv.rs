@@ -12,6 +12,7 @@ use stator_model::{AttributeValue, Item, KeyAttribute, KeyType, limits};
 use self::header::Header;
 use super::fault::shown;
 use super::{Fault, Row};
+use crate::text::without_apostrophe;
 
 mod header;
 
@@ -27,6 +28,7 @@ pub(super) struct Csv {
     header: Option<Header>,
     /// A row with a quote that is open at the end of the last line.
     open: Option<Fields>,
+    is_local: bool,
 }
 
 /// A row while it is read.
@@ -50,7 +52,22 @@ impl Csv {
             listed: options.header.clone(),
             header: None,
             open: None,
+            is_local: false,
         }
+    }
+
+    /// The delimiter is the one with which the header has the partition key, or else the most columns.
+    pub(super) fn of_local_file(header: &[u8], keys: &[KeyAttribute], required: usize) -> Self {
+        let fit = |delimiter: &u8| {
+            let mut fields = Fields::default();
+            fields.read(header, *delimiter);
+            let names = fields.values().unwrap_or_default();
+            (keys.first().is_some_and(|key| names.contains(&&*key.name)), names.len())
+        };
+        // Of those that fit alike, the last one wins.
+        let options =
+            CsvOptions { delimiter: b"|\t;,".iter().copied().max_by_key(fit), header: None };
+        Self { is_local: true, ..Self::new(&options, keys, required) }
     }
 
     /// Takes the next line, and returns the row that ends with it.
@@ -83,6 +100,10 @@ impl Csv {
     fn row(&mut self, fields: &Fields) -> Option<Row> {
         let item = match fields.values() {
             Ok(values) if values.iter().all(|value| value.trim().is_empty()) => return None,
+            Ok(values) if self.is_local => {
+                let values: Vec<_> = values.into_iter().map(without_apostrophe).collect();
+                self.item(&values).transpose()?
+            }
             Ok(values) => self.item(&values).transpose()?,
             Err(fault) => Err(self.of_row_or_header(fault)),
         };
@@ -103,10 +124,12 @@ impl Csv {
     /// `None` for the header line.
     fn item(&mut self, values: &[&str]) -> Result<Option<Item>, Fault> {
         if let Some(names) = self.listed.take() {
-            self.header = Some(Header::new(&names, &self.keys, self.required, self.delimiter)?);
+            self.header =
+                Some(Header::new(&names, &self.keys, self.required, Some(self.delimiter))?);
         }
         let Some(header) = &self.header else {
-            self.header = Some(Header::new(values, &self.keys, self.required, self.delimiter)?);
+            let requested = (!self.is_local).then_some(self.delimiter);
+            self.header = Some(Header::new(values, &self.keys, self.required, requested)?);
             return Ok(None);
         };
         let (found, expected) = (values.len(), header.columns.len());

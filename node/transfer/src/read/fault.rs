@@ -36,6 +36,9 @@ pub enum Fault {
     /// The row is too long to be looked at.
     #[error("the row is longer than {} MiB", ROW_BYTES >> 20)]
     TooLong,
+    /// The first line of a local file is too long to be looked at.
+    #[error("the first line is longer than {} MiB. If it is a list, put each item on a line: jq -c '.[]'", ROW_BYTES >> 20)]
+    OneLine,
     /// The row has more than an item may.
     #[error("Item size has exceeded the maximum allowed size")]
     TooLarge,
@@ -70,6 +73,7 @@ impl Fault {
                 | Self::NoText(_)
                 | Self::Damaged(_)
                 | Self::Barren
+                | Self::OneLine
                 | Self::Header(_)
         )
     }

@@ -4,18 +4,21 @@
 //! records into one list, so that is read too. A line that begins like a record, with `{` or `$ion_1_0` in
 //! its first column, always begins one: a record that lacks a bracket does not take the next ones along.
 
-use stator_model::limits;
+use std::collections::VecDeque;
 
-use super::{Fault, ROW_BYTES, Row, ion, json};
+use stator_model::{KeyAttribute, limits};
+
+use super::{Fault, ROW_BYTES, Row, ion, json, local_json};
 
 /// Commas and opening brackets of a record. An item has at most two for each byte of its size. They are
 /// counted first, because a value takes far more memory than its text.
 const MARKS: usize = 2 * limits::ITEM_BYTES + 16;
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
-#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Syntax {
     Json,
+    /// For a table with these keys.
+    LocalJson(Vec<KeyAttribute>),
     Ion,
 }
 
@@ -46,11 +49,13 @@ pub(super) struct Records {
     number: u64,
     read: usize,
     open: Option<Open>,
+    /// The further rows of a record that has several.
+    further: VecDeque<Row>,
 }
 
 impl Records {
     pub(super) const fn new(syntax: Syntax) -> Self {
-        Self { syntax, text: Vec::new(), number: 0, read: 0, open: None }
+        Self { syntax, text: Vec::new(), number: 0, read: 0, open: None, further: VecDeque::new() }
     }
 
     /// Takes the next line, after [`Self::next_row`] has found no more. Returns the record that it cuts off.
@@ -61,7 +66,7 @@ impl Records {
         text.clone_into(&mut self.text);
         let begins = text.starts_with(b"{") || text.starts_with(b"$ion_1_0");
         let cut = self.open.take_if(|open| begins && open.inside.is_none());
-        cut?.into_row(self.syntax)
+        self.close(cut?)
     }
 
     pub(super) fn too_long(&mut self, number: u64) -> Row {
@@ -70,11 +75,36 @@ impl Records {
 
     /// The record that the end of the file cuts off.
     pub(super) fn end(&mut self) -> Option<Row> {
-        self.open.take()?.into_row(self.syntax)
+        let open = self.open.take()?;
+        self.close(open)
+    }
+
+    /// The first row of a record; `None` for text that is valid and has none, such as a comment.
+    fn close(&mut self, record: Open) -> Option<Row> {
+        let item = match (std::str::from_utf8(&record.text), &self.syntax) {
+            (_, Syntax::LocalJson(_)) if record.text.len() > ROW_BYTES || record.marks > MARKS => {
+                Err(Fault::value(
+                    "the record is too large. If it has many items, put each on a line: jq -c '.Items[]'",
+                ))
+            }
+            _ if record.text.len() > ROW_BYTES => Err(Fault::TooLong),
+            _ if record.marks > MARKS => Err(Fault::TooLarge),
+            (Err(_), _) => Err(Fault::NotUtf8),
+            (Ok(text), Syntax::Json) => json::item(text),
+            (Ok(text), Syntax::Ion) => ion::item(text).transpose()?,
+            (Ok(text), Syntax::LocalJson(keys)) => {
+                self.further = local_json::rows(text, record.line, keys).into();
+                return self.further.pop_front();
+            }
+        };
+        Some(Row { line: record.line, item })
     }
 
     /// The next record that ends in the current line.
     pub(super) fn next_row(&mut self) -> Option<Row> {
+        if let Some(row) = self.further.pop_front() {
+            return Some(row);
+        }
         loop {
             if self.open.is_none() {
                 let is_between = |byte: &u8| byte.is_ascii_whitespace() || b"[],".contains(byte);
@@ -84,7 +114,7 @@ impl Records {
             let rest = self.text.get(self.read..).filter(|rest| !rest.is_empty())?;
             let open =
                 self.open.get_or_insert_with(|| Open { line: self.number, ..Open::default() });
-            let (length, has_ended) = open.scan(rest, self.syntax);
+            let (length, has_ended) = open.scan(rest, &self.syntax);
             if open.text.len() <= ROW_BYTES {
                 open.text.extend_from_slice(rest.get(..length)?);
             }
@@ -98,8 +128,8 @@ impl Records {
 
 impl Open {
     /// How much of the rest of a line belongs to the record, and whether it ends there.
-    fn scan(&mut self, line: &[u8], syntax: Syntax) -> (usize, bool) {
-        let is_ion = syntax == Syntax::Ion;
+    fn scan(&mut self, line: &[u8], syntax: &Syntax) -> (usize, bool) {
+        let is_ion = matches!(syntax, Syntax::Ion);
         let mut at = 0;
         while let Some(rest @ [_, ..]) = line.get(at..) {
             let (length, inside) = match (self.inside, rest) {
@@ -139,17 +169,5 @@ impl Open {
             b',' => self.marks += 1,
             _ => {}
         }
-    }
-
-    /// `None` for text that is valid and has no record, such as a comment.
-    fn into_row(self, syntax: Syntax) -> Option<Row> {
-        let item = match (std::str::from_utf8(&self.text), syntax) {
-            _ if self.text.len() > ROW_BYTES => Err(Fault::TooLong),
-            _ if self.marks > MARKS => Err(Fault::TooLarge),
-            (Err(_), _) => Err(Fault::NotUtf8),
-            (Ok(text), Syntax::Json) => json::item(text),
-            (Ok(text), Syntax::Ion) => ion::item(text).transpose()?,
-        };
-        Some(Row { line: self.line, item })
     }
 }

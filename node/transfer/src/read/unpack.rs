@@ -25,15 +25,15 @@ pub(super) struct Unpacker {
 }
 
 enum Stream {
-    /// The first bytes are not yet compared with the compression of the request.
-    Unchecked(Compression, Fed),
+    /// The first bytes are not yet compared with the compression of the request, if it names one.
+    Unchecked(Option<Compression>, Fed),
     Plain(Fed),
     Gzip(Box<MultiGzDecoder<Fed>>),
     Zstd(zstd::Decoder<'static, Fed>),
 }
 
 impl Unpacker {
-    pub(super) fn new(compression: Compression) -> Self {
+    pub(super) fn new(compression: Option<Compression>) -> Self {
         Self { stream: Stream::Unchecked(compression, Fed::default()), out: vec![0; STEP_BYTES] }
     }
 
@@ -77,14 +77,14 @@ impl Unpacker {
     }
 }
 
-fn open(declared: Compression, mut fed: Fed) -> Result<Stream, Fault> {
+fn open(declared: Option<Compression>, mut fed: Fed) -> Result<Stream, Fault> {
     let found = match fed.bytes.make_contiguous() {
         [0x1f, 0x8b, ..] => Compression::Gzip,
         // The second is a frame that decoders skip, with which parallel compressors begin.
         [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => Compression::Zstd,
         _ => Compression::None,
     };
-    if found != declared {
+    if let Some(declared) = declared.filter(|it| *it != found) {
         return Err(Fault::OtherCompression { declared, found });
     }
     Ok(match found {

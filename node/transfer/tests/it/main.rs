@@ -2,6 +2,7 @@
 
 mod csv;
 mod files;
+mod local;
 mod records;
 mod written;
 
@@ -10,11 +11,14 @@ use stator_model::{Item, KeyAttribute, KeyType};
 use stator_protocol::JsonWriter;
 use stator_transfer::{Reader, Row, Step};
 
-/// For a table with the key `id` and an index with the keys `n` and `b`.
-fn reader(format: &InputFormat, compression: Compression) -> Reader {
+/// Of a table with the key `id` and an index with the keys `n` and `b`.
+fn keys() -> [KeyAttribute; 3] {
     let keys = [("id", KeyType::S), ("n", KeyType::N), ("b", KeyType::B)];
-    let keys = keys.map(|(name, key_type)| KeyAttribute { name: name.to_owned(), key_type });
-    Reader::new(format, compression, &keys, 1)
+    keys.map(|(name, key_type)| KeyAttribute { name: name.to_owned(), key_type })
+}
+
+fn reader(format: &InputFormat, compression: Compression) -> Reader {
+    Reader::new(format, compression, &keys(), 1)
 }
 
 fn rows_of<'a>(mut reader: Reader, mut pieces: impl Iterator<Item = &'a [u8]>) -> Vec<Row> {

@@ -15,12 +15,12 @@ pub(super) struct Header {
 }
 
 impl Header {
-    /// The first `required` of the `keys` must be among the names.
+    /// The first `required` of the `keys` must be among the names. `delimiter` is that of the request; a local file has none.
     pub(super) fn new(
         names: &[impl AsRef<str>],
         keys: &[KeyAttribute],
         required: usize,
-        delimiter: u8,
+        delimiter: Option<u8>,
     ) -> Result<Self, Fault> {
         let names: Vec<&str> = names.iter().map(AsRef::as_ref).collect();
         if let Some(key) = keys.iter().take(required).find(|key| !names.contains(&&*key.name)) {
@@ -55,18 +55,20 @@ impl Header {
     }
 }
 
-fn why_missing(key: &str, names: &[&str], delimiter: u8) -> String {
+fn why_missing(key: &str, names: &[&str], delimiter: Option<u8>) -> String {
     let is_like = |name: &str| name.trim().trim_matches('"').eq_ignore_ascii_case(key);
     if let Some(name) = names.iter().find(|name| is_like(name)) {
         return format!("{:?} differs from it in case or spaces", shown(name));
     }
+    let columns = format!(
+        "its columns are {:?}. The first line must name the columns",
+        shown(&names.join(", "))
+    );
+    let Some(delimiter) = delimiter else { return columns };
     let others = CsvOptions::DELIMITERS.iter().filter(|other| **other != delimiter);
     let separates = |other: &char| names.iter().any(|name| name.split(*other).any(is_like));
     match others.map(|other| char::from(*other)).find(separates) {
         Some(other) => format!("set InputFormatOptions.Csv.Delimiter to {other:?}"),
-        None => format!(
-            "its columns are {:?}. The first line must name the columns, unless HeaderList does",
-            shown(&names.join(", "))
-        ),
+        None => format!("{columns}, unless HeaderList does"),
     }
 }
