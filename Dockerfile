@@ -27,7 +27,7 @@ COPY --from=node-files /images/stator-node /
 USER 65532:65532
 # For `dev`, which runs if nothing else is said: its data is in /data/stator-data, and other containers reach it.
 WORKDIR /data
-ENV STATOR_DEV_LISTEN=0.0.0.0:8000 STATOR_DEV_INSECURE_LISTEN_ANYWHERE=true
+ENV STATOR_DEV_LISTEN=0.0.0.0:8000 STATOR_DEV_CONSOLE_LISTEN=0.0.0.0:8642 STATOR_DEV_INSECURE_LISTEN_ANYWHERE=true
 EXPOSE 8000
 ENTRYPOINT ["/stator-node"]
 CMD ["dev"]

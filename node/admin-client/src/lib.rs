@@ -23,6 +23,7 @@ use stator_model::PartitionId;
 pub mod cluster_restore;
 mod connection;
 mod error;
+pub mod metrics;
 #[cfg(test)]
 mod tests;
 
@@ -42,23 +43,6 @@ pub struct Client {
     pub connect_time: Duration,
 }
 
-/// Gets any path from a server, such as the metrics of a node. It is bounded like all requests.
-///
-/// # Errors
-/// If the server is not reached, or its status is not 200.
-pub async fn fetch(
-    server: &str,
-    path: &str,
-    tls: Option<&Tls>,
-    connect_time: Duration,
-) -> Result<Bytes, Error> {
-    let connection = Connection::open(server, tls, connect_time).await?;
-    match connection.exchange(Method::GET, path, Bytes::new()).await? {
-        (StatusCode::OK, body) => Ok(body),
-        (status, _) => Err(Error::unexpected(server, &status)),
-    }
-}
-
 /// All requests fail if no node answers, or if one refuses.
 #[expect(clippy::missing_errors_doc, reason = "it is the same for all, and said once")]
 impl Client {
@@ -76,6 +60,16 @@ impl Client {
     /// How far a node has come on its way into the cluster.
     pub async fn membership(&self) -> Result<Membership, Error> {
         self.get("/v1/membership").await
+    }
+
+    /// The metrics of its first node, in the text format of Prometheus.
+    pub async fn metrics(&self) -> Result<String, Error> {
+        let node = self.nodes.first().ok_or(Error::NoNode)?;
+        let connection = Connection::open(node, self.tls.as_ref(), self.connect_time).await?;
+        match connection.exchange(Method::GET, "/metrics", Bytes::new()).await? {
+            (StatusCode::OK, text) => Ok(String::from_utf8_lossy(&text).into_owned()),
+            (status, _) => Err(Error::unexpected(node, &status)),
+        }
     }
 
     /// The slowest requests of a node.

@@ -159,6 +159,14 @@ pub struct Dev {
     #[arg(long, value_name = "ADDR", default_value_t = loopback(0))]
     pub admin_listen: SocketAddr,
 
+    /// Address and port of the web console [default: 127.0.0.1:8642, or any free port]
+    #[arg(long, value_name = "ADDR", env = "STATOR_DEV_CONSOLE_LISTEN")]
+    pub console_listen: Option<SocketAddr>,
+
+    /// Have no web console
+    #[arg(long)]
+    pub no_console: bool,
+
     /// Where the clusters of other regions reach this one, for global tables [default: nowhere]
     #[arg(long, value_name = "ADDR")]
     pub regions_listen: Option<SocketAddr>,
@@ -235,7 +243,7 @@ pub enum LogFormat {
 pub enum ReadyFormat {
     /// The addresses, and commands to try.
     Text,
-    /// One line with endpoint, admin, region, account, caBundle, tables, nodes and pid.
+    /// One line with endpoint, admin, console, region, account, caBundle, tables, nodes and pid.
     Json,
 }
 
@@ -262,6 +270,7 @@ impl Dev {
     pub fn exposed(&self) -> Option<(&'static str, SocketAddr)> {
         let ports = [("--listen", self.listen.address), ("--admin-listen", self.admin_listen)];
         let ports = ports.into_iter().chain(self.regions_listen.map(|it| ("--regions-listen", it)));
+        let ports = ports.chain(self.console_listen.map(|it| ("--console-listen", it)));
         let is_exposed =
             |address: SocketAddr| !self.insecure_listen_anywhere && !address.ip().is_loopback();
         ports.into_iter().find(|(_, address)| is_exposed(*address))

@@ -21,6 +21,7 @@ pub(crate) fn greeting(
     options: &Dev,
     authority: Option<&Path>,
     tables: &[DeclaredTable],
+    console: Option<&str>,
 ) -> String {
     let scheme = authority.map_or("http", |_| "https");
     let Some(((client, admin), others)) = nodes.split_first() else { return String::new() };
@@ -30,6 +31,7 @@ pub(crate) fn greeting(
         let line = json!({
             "endpoint": url(scheme, client),
             "admin": url("http", admin),
+            "console": console,
             "region": options.region,
             "account": options.account,
             "caBundle": authority.map(absolute),
@@ -52,6 +54,7 @@ pub(crate) fn greeting(
         }),
     );
     lines.extend(next_steps((scheme, *client), &options.region, tables.first()));
+    lines.extend(console.map(|link| format!("Or open the console:\n  {link}")));
     lines.join("\n")
 }
 
@@ -198,7 +201,7 @@ mod tests {
         let address = |text: &str| -> SocketAddr { text.parse().expect("valid") };
         let nodes = [("0.0.0.0:8000", "127.0.0.1:1"), ("0.0.0.0:8001", "127.0.0.1:2")];
         let nodes = nodes.map(|(client, admin)| (address(client), address(admin)));
-        let text = greeting(&nodes, &options, None, tables);
+        let text = greeting(&nodes, &options, None, tables, None);
         text.lines().map(str::to_owned).collect()
     }
 

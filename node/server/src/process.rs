@@ -17,6 +17,7 @@
 
 mod around;
 mod cluster;
+mod console;
 mod dev_certificate;
 mod member;
 mod parent;
@@ -182,6 +183,7 @@ fn dev(options: &Dev) -> Result<(), StartError> {
     }
     tls.iter().for_each(|tls| around.port.secure(&tls.certificate));
     let regions = cluster::region_port(options, 0)?;
+    let console = console::bind(options)?;
     let workers = Workers::start(1)?;
     let (version, data) = (env!("CARGO_PKG_VERSION"), place(&options.storage()));
     tracing::info!(version, data, admin = %around.admin.address(), "starting");
@@ -217,11 +219,14 @@ fn dev(options: &Dev) -> Result<(), StartError> {
         tokio::spawn(async move { manifests.follow(&nodes).await });
         let signal = first_signal(&around.admin).map_err(StartError::Threads)?;
         let open = around.open(Duration::ZERO)?;
+        let link = console
+            .and_then(|it| console::start(it, std::slice::from_ref(&open), options, tls.as_ref()));
         println(&greeting(
             &[(open.client, open.admin.address())],
             options,
             tls.as_ref().map(|it| &*it.authority),
             &tables,
+            link.as_deref(),
         ));
         Ok(open.serve(edge, signal, async {}).await)
     });

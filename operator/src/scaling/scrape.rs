@@ -1,6 +1,7 @@
 //! Reads the metrics of a node from the node itself.
 
-use stator_admin_client::{Client, fetch};
+use stator_admin_client::Client;
+use stator_admin_client::metrics::Series;
 use strum::VariantArray;
 use tokio::time::Instant;
 
@@ -24,24 +25,17 @@ impl Scrape {
     /// `None` if the node does not answer.
     pub(super) async fn of(node: &str, namespace: &str, client: &Client) -> Option<Self> {
         let address = objects::admin_address(node, namespace);
-        let text = fetch(&address, "/metrics", client.tls.as_ref(), client.connect_time).await;
+        let text = client.at(address).metrics().await;
         let text = text.inspect_err(|error| tracing::debug!(node, %error, "no metrics")).ok()?;
-        Some(Self::parse(node, &String::from_utf8_lossy(&text), Instant::now()))
+        Some(Self::parse(node, &text, Instant::now()))
     }
 
-    /// The labels that are read are names and ids: none has a space, a comma or a quote.
     pub(super) fn parse(node: &str, text: &str, at: Instant) -> Self {
         let mut scrape =
             Self { at, started: None, values: Sample::default(), damage: Counts::default() };
-        for (series, value) in text.lines().filter_map(|line| line.split_once(' ')) {
-            let (name, labels) = series.split_once('{').unwrap_or((series, ""));
-            let Ok(value) = value.parse() else { continue };
-            let label = |wanted: &str| {
-                let mut pairs = labels.split([',', '}']).filter_map(|pair| pair.split_once('='));
-                let found =
-                    pairs.find(|(name, _)| *name == wanted).map(|(_, it)| it.trim_matches('"'));
-                found.or((wanted == "pod").then_some(node))
-            };
+        for series in Series::all(text) {
+            let Series { name, value, .. } = series;
+            let label = |wanted: &str| series.label(wanted).or((wanted == "pod").then_some(node));
             if name == STARTED {
                 scrape.started = Some(value);
             } else if let Some((_, count)) =

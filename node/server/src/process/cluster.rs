@@ -17,10 +17,10 @@ use std::time::Duration;
 
 use stator_admin::DeclaredTable;
 
-use super::StartError;
 use super::around::{Around, Open, listen};
 use super::dev_certificate::DevCertificate;
 use super::member::{self, Clients, Site};
+use super::{StartError, console};
 use crate::admin;
 use crate::cli::{Dev, Storage, loopback};
 use crate::config::{
@@ -95,14 +95,16 @@ pub(super) fn run(
     };
     let sites = (0..).zip(ports).map(site).collect::<Result<_, StartError>>()?;
     let tables: Vec<DeclaredTable> = manifests.tables().cloned().collect();
+    let console = console::bind(options)?;
     let greet = |open: &[Open]| {
         let ports: Vec<_> = open.iter().map(|it| (it.client, it.admin.address())).collect();
-        greeting(&ports, options, tls.map(|it| &*it.authority), &tables)
+        let link = console.and_then(|it| console::start(it, open, options, tls));
+        greeting(&ports, options, tls.map(|it| &*it.authority), &tables, link.as_deref())
     };
     member::run(sites, (manifests, node::OwnStore::of(options)), greet)
 }
 
-fn name(at: u8) -> String {
+pub(super) fn name(at: u8) -> String {
     format!("node-{at}")
 }
 

@@ -1,0 +1,148 @@
+// The lists of the admin API: tasks, triggers, replicas and slow requests.
+
+import { describeAll, get, tableNames } from "../data/api.js";
+import { clock, count, duration, size } from "../data/format.js";
+import { div, h } from "../widgets/dom.js";
+import { badge, card, empty, grid, heading, hint, link, live, notice } from "../widgets/layout.js";
+
+/** @import {Context} from "../data/types.js" */
+
+const ROWS = 200;
+
+/** @param {string} title @param {() => Promise<import("../widgets/dom.js").Content>} draw */
+const page = (title, draw) => async (/** @type {Context} */ context) => [heading(title), await live(context.signal, draw)];
+
+/** @param {string[]} nodes */
+const silent = (nodes) => nodes.length > 0 && notice(`No answer from ${nodes.join(", ")}: see the page Nodes.`);
+
+export const tasksPage = page("Tasks", async () => {
+  /**
+   * @typedef {{kind: string, subject: string, done: number, total?: number, lagMillis: number, failures: number, lastError?:
+   *   string}} Task
+   */
+  /** @type {{nodes: {name: string, tasks?: Task[]}[]}} */
+  const { nodes } = await get("v1/tasks");
+  const listed = nodes.flatMap(({ name, tasks }) => (tasks ?? []).map((task) => ({ ...task, node: name })));
+  const interest = (/** @type {Task} */ it) => (it.failures ? 3 : it.total && it.done < it.total ? 2 : it.subject ? 1 : 0);
+  const all = listed.filter(interest);
+  const standing = [...new Set(listed.filter((it) => !interest(it)).map((it) => it.kind))].sort();
+  all.sort((one, other) => interest(other) - interest(one) || one.kind.localeCompare(other.kind));
+  const rows = all
+    .slice(0, ROWS)
+    .map((it) => [
+      it.kind,
+      it.subject || "–",
+      it.node || "–",
+      it.total
+        ? div(
+            "row middle",
+            h("progress", { value: it.done, max: it.total, "aria-label": it.kind }),
+            `${count(it.done)} of ${count(it.total)}`,
+          )
+        : `${count(it.done)} done`,
+      duration(it.lagMillis),
+      it.failures ? [badge("failing"), ` ${it.lastError}`] : badge("active"),
+    ]);
+  return [
+    silent(nodes.filter((it) => !it.tasks).map((it) => it.name)),
+    rows.length
+      ? grid("Tasks", ["Task", "Subject", "Node", "Progress", "Lag", "State"], rows, [4])
+      : empty("Nothing is under way", "Indexes, backups, restores and triggers appear here, and all that fails."),
+    standing.length > 0 && hint(`These always run, and do not fail: ${standing.join(", ")}.`),
+    all.length > ROWS && hint(`These are the first ${ROWS}. The command admin tasks lists more.`),
+  ];
+});
+
+export const triggersPage = page("Triggers", async () => {
+  /**
+   * @typedef {{http?: {url: string}, lambda?: {functionName: string}, kafka?: {topic: string}, kinesis?: {streamArn: string}}}
+   *   Target
+   */
+  /**
+   * @type {{triggers: {name: string, spec: {tableName: string, target: Target}, state: string, lagMillis: number, lostRecords:
+   *   number, lastError?: string}[]}}
+   */
+  const { triggers } = await get("v1/triggers");
+  if (!triggers.length)
+    return empty("No triggers", "Apply a Trigger to send the changes of a table to an HTTP service, Lambda, Kafka or Kinesis.");
+  // The rest of a URL may be a secret.
+  const target = (/** @type {Target} */ { http, lambda, kafka, kinesis }) =>
+    http
+      ? new URL(http.url).origin
+      : lambda
+        ? `Lambda ${lambda.functionName}`
+        : kafka
+          ? `Kafka ${kafka.topic}`
+          : kinesis?.streamArn;
+  const rows = triggers.map(({ spec, ...it }) => [
+    it.name,
+    link(spec.tableName, "tables", spec.tableName),
+    target(spec.target),
+    badge(it.state),
+    duration(it.lagMillis),
+    count(it.lostRecords),
+    it.lastError ?? "–",
+  ]);
+  return grid("Triggers", ["Name", "Table", "Target", "State", "Lag", "Lost records", "Last error"], rows, [4, 5]);
+});
+
+/** @param {string} table */
+async function replicaRows(table) {
+  /**
+   * @type {{replicas: {region: string, status: string, lagMillis?: number, pendingBytes?: number, problem?: string,
+   *   settingsDiffer?: string, isClockSkewed?: boolean}[]}}
+   */
+  const { replicas } = await get(`v1/tables/${table}/replicas`);
+  return replicas.map((it) => [
+    link(table, "tables", table),
+    it.region,
+    badge(it.status),
+    typeof it.lagMillis === "number" ? duration(it.lagMillis) : "–",
+    typeof it.pendingBytes === "number" ? size(it.pendingBytes) : "–",
+    it.problem ?? it.settingsDiffer ?? (it.isClockSkewed ? "The clocks differ" : "–"),
+  ]);
+}
+
+export const replicasPage = page("Replicas", async () => {
+  /** @type {{remoteClusters: {region: string, address: string, problem?: string}[]}} */
+  const { remoteClusters } = await get("v1/regions");
+  if (!remoteClusters.length)
+    return empty("No other regions", "Apply a RemoteCluster and a GlobalTable to have a table in several regions.");
+  const tables = (await describeAll(await tableNames())).filter((it) => it.Replicas?.length);
+  const rows = (await Promise.all(tables.map((it) => replicaRows(it.TableName)))).flat();
+  const regions = remoteClusters.map((it) => [
+    it.region,
+    it.address,
+    it.problem ? [badge("not reached"), ` ${it.problem}`] : badge("active"),
+  ]);
+  return [
+    rows.length
+      ? grid("Replicas", ["Table", "Region", "Status", "Lag", "Waiting", "Problem"], rows, [3, 4])
+      : empty("No global tables", "Apply a GlobalTable to add a region to a table."),
+    card("Other regions", grid("Regions", ["Region", "Address", "State"], regions)),
+  ];
+});
+
+export const slowPage = page("Slow requests", async () => {
+  /**
+   * @type {Record<string, {requests: {operation: string, at: number, status: number, micros: number, steps: {thread: string,
+   *   step: string, micros: number}[]}[]} | null>}
+   */
+  const nodes = await get("slow");
+  const all = Object.entries(nodes).flatMap(([node, it]) => (it?.requests ?? []).map((request) => ({ ...request, node })));
+  const rows = all
+    .sort((one, other) => other.micros - one.micros)
+    .slice(0, 50)
+    .map((it) => {
+      const steps = it.steps.slice(0, 3).map((step) => `${step.thread} ${step.step} ${duration(step.micros / 1e3)}`);
+      return [duration(it.micros / 1e3), it.operation, String(it.status), it.node, clock(it.at), steps.join(", ")];
+    });
+  const list = [
+    hint("The slowest of the last ten minutes."),
+    grid("Slow requests", ["Time", "Operation", "Status", "Node", "At (UTC)", "Where the time went"], rows, [0]),
+  ];
+  return [
+    silent(Object.keys(nodes).filter((name) => !nodes[name])),
+    rows.length ? list : empty("No slow requests", "None of the last ten minutes took a millisecond."),
+  ];
+});

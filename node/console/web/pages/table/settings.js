@@ -1,0 +1,150 @@
+// The settings of a table, and its deletion.
+
+import { call, request } from "../../data/api.js";
+import { toSpec } from "../../data/code.js";
+import { CLASSES, STREAM_VIEWS, classOf, objectOf, ownerOf, unitsOf } from "../../data/tables.js";
+import { go } from "../../routes.js";
+import { ask, button, checkbox, code, field, form, input, rowList, select, submit } from "../../widgets/controls.js";
+import { div } from "../../widgets/dom.js";
+import { card, hint, notice, problem } from "../../widgets/layout.js";
+import { capacityFields } from "../../widgets/schema.js";
+import { apply, insightsChange, recoveryChange, streamChange, verbOr } from "./change.js";
+import { indexesCard } from "./indexes.js";
+import { recoveryOf } from "./recovery.js";
+
+/** @import {Input, TableContext} from "../../data/types.js" */
+/** @import {Change} from "./change.js" */
+
+/** @param {Input} input @returns {Change} */
+const updateTable = (input) => ({ requests: [["UpdateTable", input]], spec: toSpec(input) });
+
+/**
+ * @type {Record<string, (context: TableContext) => Promise<{fields: import("../../widgets/dom.js").Content, read: () =>
+ *   Change}>>}
+ */
+const SETTINGS = {
+  async Capacity({ table, details }) {
+    const capacity = capacityFields(unitsOf(table));
+    /** @returns {Change} */
+    const read = () => {
+      const wanted = capacity.read();
+      const units = wanted.ProvisionedThroughput;
+      if (Boolean(units) === Boolean(unitsOf(table))) return updateTable(wanted);
+      // Indexes change their mode with the table.
+      const updates =
+        units && table.GlobalSecondaryIndexes?.map(({ IndexName }) => ({ Update: { IndexName, ProvisionedThroughput: units } }));
+      const own = { provisionedThroughput: units && toSpec(units), autoScaling: undefined, onDemandThroughput: undefined };
+      const removed = Object.keys(own)
+        .filter((name) => details?.spec?.[name])
+        .map((name) => [name, null]);
+      const globalSecondaryIndexes = details?.spec?.globalSecondaryIndexes?.map((it) => ({ ...it, ...own }));
+      return {
+        requests: [["UpdateTable", { ...wanted, GlobalSecondaryIndexUpdates: updates }]],
+        spec: { ...Object.fromEntries(removed), ...toSpec(wanted), globalSecondaryIndexes },
+      };
+    };
+    return { fields: capacity.fields, read };
+  },
+  async Class({ table }) {
+    const choice = select(CLASSES, classOf(table));
+    return { fields: field("Table class", choice), read: () => updateTable({ TableClass: choice.value }) };
+  },
+  async Stream(context) {
+    const view = select(STREAM_VIEWS, context.table.StreamSpecification?.StreamViewType);
+    return { fields: field("What a record has", view), read: () => streamChange(context, view.value) };
+  },
+  async "Time to live"({ table: { TableName } }) {
+    /** @type {{TimeToLiveDescription: {TimeToLiveStatus: string, AttributeName?: string}}} */
+    const { TimeToLiveDescription: now } = await call("DescribeTimeToLive", { TableName });
+    const [name, on] = [
+      input(now.AttributeName, { required: true }),
+      checkbox("Items expire", now.TimeToLiveStatus.startsWith("ENABL")),
+    ];
+    const wanted = () => ({ Enabled: on.box.checked, AttributeName: name.value });
+    return {
+      fields: [field("Attribute with seconds since 1970", name), on.element],
+      read: () => ({
+        requests: [["UpdateTimeToLive", { TimeToLiveSpecification: wanted() }]],
+        spec: { timeToLive: toSpec(wanted()) },
+      }),
+    };
+  },
+  async "Point-in-time recovery"({ table }) {
+    const on = checkbox("Keep every second restorable", (await recoveryOf(table)).PointInTimeRecoveryStatus === "ENABLED");
+    return { fields: on.element, read: () => recoveryChange(on.box.checked) };
+  },
+  async "Deletion protection"({ table }) {
+    const on = checkbox("Refuse to delete the table", table.DeletionProtectionEnabled);
+    return { fields: on.element, read: () => updateTable({ DeletionProtectionEnabled: on.box.checked }) };
+  },
+  async "Contributor Insights"(context) {
+    /** @type {{ContributorInsightsStatus: string, ContributorInsightsMode?: string}} */
+    const { ContributorInsightsStatus: status, ContributorInsightsMode: mode } = await call("DescribeContributorInsights", {
+      TableName: context.table.TableName,
+    });
+    const labels = { DISABLED: mode ? "None" : "Not set", ENABLED: "Accessed and throttled", THROTTLED_KEYS: "Only throttled" };
+    const choice = select(labels, status === "ENABLED" && mode === "THROTTLED_KEYS" ? mode : status);
+    return { fields: field("Keys to count", choice), read: () => insightsChange(context, choice.value) };
+  },
+  async Tags({ table: { TableArn: ResourceArn } }) {
+    /** @type {{Tags: {Key: string, Value: string}[]}} */
+    const { Tags: before } = await call("ListTagsOfResource", { ResourceArn });
+    const rows = rowList("tag", before, (tag) => {
+      const [key, value] = [input(tag?.Key, { required: true }), input(tag?.Value)];
+      return { fields: [field("Key", key), field("Value", value)], read: () => ({ Key: key.value, Value: value.value }) };
+    });
+    const read = () => {
+      const Tags = rows.read();
+      const TagKeys = before.map((it) => it.Key).filter((key) => !Tags.some((it) => it.Key === key));
+      /** @type {Change} */
+      const change = { requests: [], spec: toSpec({ Tags }) };
+      if (Tags.length) change.requests.push(["TagResource", { ResourceArn, Tags }]);
+      if (TagKeys.length) change.requests.push(["UntagResource", { ResourceArn, TagKeys }]);
+      return change;
+    };
+    return { fields: [rows.element, rows.add], read };
+  },
+};
+
+/** @param {TableContext} context */
+function deletion({ table: { TableName }, details }) {
+  const object = objectOf(details);
+  if (object)
+    return [
+      hint("Its items stay unless the object has deletionPolicy: Delete."),
+      code(`kubectl delete --namespace ${object[0]} tables.stator.dev/${object[1]}`),
+    ];
+  if (ownerOf(details)) return hint("Take the table out of its manifest first.");
+  const confirm = () => {
+    const name = input();
+    const run = async () => {
+      if (name.value.trim() !== TableName) throw new Error("That is not the name of this table.");
+      await request("DeleteTable", { TableName });
+      go(["tables"]);
+    };
+    ask(`Delete ${TableName}?`, "Delete", run, field("Type the name of the table", name));
+  };
+  return div(
+    "row",
+    hint("All items and indexes go. Backups stay."),
+    div("row end", button("Delete table", confirm, { class: "danger" })),
+  );
+}
+
+/** @param {TableContext} context */
+export async function settingsTab(context) {
+  const cards = Object.entries(SETTINGS).map(async ([title, setting]) => {
+    const save = div("row end", submit(verbOr(context, "Save"), ""));
+    return card(
+      title,
+      await setting(context).then(({ fields, read }) => form(() => apply(context, read()), div("row", fields, save)), problem),
+    );
+  });
+  const owner = ownerOf(context.details);
+  return [
+    owner && notice(`${owner} owns this table, so changes are made there. Each form shows the YAML for its change.`),
+    await indexesCard(context),
+    div("columns", await Promise.all(cards)),
+    card("Deletion", deletion(context)),
+  ];
+}
