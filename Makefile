@@ -53,10 +53,11 @@ advisories: ## Check dependencies against the RustSec database (fetches it)
 	@.ci/advisories
 
 .PHONY: optimized
-optimized: ## Build both programs as images and packages have them, in target/optimized
+optimized: ## Build all programs as images and packages have them, in target/optimized
 	@$(STAGE) node .ci/optimize
 	@$(STAGE) operator cargo build --release --locked -p stator-operator
-	@install target/release/stator-operator target/optimized
+	@$(STAGE) cli cargo build --release --locked -p stator-cli
+	@install target/release/{stator-operator,stator} target/optimized
 
 .PHONY: packages
 packages: optimized ## Make a wheel and an archive of the programs in target/packages

@@ -17,7 +17,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-PACKAGES = {"stator-node": "stator-server", "stator-operator": "stator-operator"}
+PACKAGES = {
+    "stator-node": "stator-server",
+    "stator-operator": "stator-operator",
+    "stator": "stator-cli",
+}
 # At any depth: some crates have the sources of a C library, with its own licence.
 LICENCE_FILE = re.compile(r"(?i)(licen[cs]e|copying|copyright|notice)(?!.*\.(rs|py|sh|c|h)$)")
 

@@ -118,11 +118,19 @@ impl Authority {
     /// # Errors
     /// If the system gives no random numbers, or `trusted` is not PEM.
     pub fn operator(&self, trusted: &str, today: Date) -> Result<Tls, Error> {
+        self.client("operator", trusted, today)
+    }
+
+    /// The same for another client of the admin API, which has this name in the audit log.
+    ///
+    /// # Errors
+    /// As [`operator`](Self::operator).
+    pub fn client(&self, name: &str, trusted: &str, today: Date) -> Result<Tls, Error> {
         let mut roots = RootCertStore::empty();
         for root in CertificateDer::pem_slice_iter(trusted.as_bytes()) {
             roots.add(root?)?;
         }
-        let leaf = self.leaf("operator", &[], today, OPERATOR_DAYS)?;
+        let leaf = self.leaf(name, &[], today, OPERATOR_DAYS)?;
         let certificate = CertificateDer::from_pem_slice(leaf.certificate.as_bytes())?;
         let config = ClientConfig::builder().with_root_certificates(roots).with_client_auth_cert(
             vec![certificate],

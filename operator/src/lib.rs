@@ -43,3 +43,15 @@ mod regions;
 mod scaling;
 mod table;
 mod triggers;
+
+/// The names by which `kubectl stator` finds the objects of a database, and asks for work.
+pub mod names {
+    pub use crate::mirrors::object_name;
+    pub use crate::node_pool::annotations::{REPLACE, RESTART};
+    pub use crate::node_pool::notes::REPLACED;
+    pub use crate::objects::clients::{
+        ACCESS_KEY, ACCESS_KEY_ID, CLIENT_AUTHORITY, SECRET_ACCESS_KEY,
+    };
+    pub use crate::objects::cluster::{ADMIN_PORT, AUTHORITY};
+    pub use crate::objects::selector_text;
+}

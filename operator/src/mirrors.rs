@@ -179,7 +179,7 @@ fn hash_of(spec: &TableObjectSpec) -> String {
 }
 
 /// The name of a table's mirror: that of the table, or a similar one if Kubernetes does not allow it.
-fn object_name(table: &str) -> String {
+pub fn object_name(table: &str) -> String {
     let is_plain = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '-';
     if table.len() <= NAME_CHARS
         && table.chars().all(is_plain)

@@ -26,7 +26,7 @@ use crate::{layout, obstacles};
 
 mod access;
 mod actions;
-mod annotations;
+pub(crate) mod annotations;
 mod apply;
 mod authorities;
 mod claims;
@@ -34,7 +34,7 @@ mod client_tls;
 mod collect;
 mod damaged;
 mod lost;
-mod notes;
+pub(crate) mod notes;
 mod observed;
 mod orphans;
 mod other_zones;

@@ -18,8 +18,8 @@ use crate::kinds::{GROUP, NodePool};
 use crate::layout::Set;
 use crate::quantity::compare;
 
-mod clients;
-mod cluster;
+pub(crate) mod clients;
+pub(crate) mod cluster;
 mod egress_rules;
 mod encryption;
 mod ingress;
@@ -210,7 +210,7 @@ pub(crate) fn selector(set: Option<&Set>) -> Map<String, Value> {
 }
 
 /// The labels of all nodes as a text, for requests to the API server.
-pub(crate) fn selector_text() -> String {
+pub fn selector_text() -> String {
     "app.kubernetes.io/component=node,app.kubernetes.io/name=stator".to_owned()
 }
 

@@ -33,6 +33,7 @@ async fn the_wheel_the_archive_and_the_npm_package_have_a_node_that_serves() {
     let unpack = ["--strip-components=1", "--extract", "--file"];
     run(Command::new("tar").args(unpack).arg(find(made, ".tar.gz")).current_dir(&unpacked)).await;
     serves(&unpacked.join("stator-node")).await;
+    run(Command::new(unpacked.join("kubectl-stator")).arg("--version")).await;
 
     if built("javascript").is_some() {
         with_npm(made).await;

@@ -17,9 +17,9 @@ use crate::kinds::{NodePool, Reason, Verdict};
 use crate::objects::Object;
 
 /// Whenever its value changes, all nodes restart, one after the other.
-const RESTART: &str = "stator.dev/restart";
+pub const RESTART: &str = "stator.dev/restart";
 /// Names a node that gets a new disk, as if its claim had been deleted.
-const REPLACE: &str = "stator.dev/replace-node";
+pub const REPLACE: &str = "stator.dev/replace-node";
 /// `kubectl rollout restart` sets this annotation of pods, too.
 const RESTARTED_AT: &str = "kubectl.kubernetes.io/restartedAt";
 

@@ -18,7 +18,7 @@ pub(super) const FORMED: &str = "stator.dev/formed";
 /// The value of the pool's annotation `stator.dev/restart` that was carried out last.
 pub(super) const RESTARTED: &str = "stator.dev/restarted";
 /// The node that was replaced last because the annotation `stator.dev/replace-node` named it.
-pub(super) const REPLACED: &str = "stator.dev/replaced-node";
+pub const REPLACED: &str = "stator.dev/replaced-node";
 /// Access keys that are in no Secret any more, as JSON: until when each is valid.
 pub(super) const OLD_KEYS: &str = "stator.dev/old-access-keys";
 /// The value of the pool's annotation `stator.dev/revoke-access-key` that was looked at last.

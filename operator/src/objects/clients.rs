@@ -12,15 +12,15 @@ use crate::authority::{Authority, Leaf};
 use crate::kinds::{AccessKey, ClientService, NodePool};
 
 /// The Secret with the access key that may do everything.
-pub(crate) const ACCESS_KEY: &str = "stator-access-key";
+pub const ACCESS_KEY: &str = "stator-access-key";
 /// The field of such a Secret with the id of the key.
-pub(crate) const ACCESS_KEY_ID: &str = "AWS_ACCESS_KEY_ID";
+pub const ACCESS_KEY_ID: &str = "AWS_ACCESS_KEY_ID";
 /// The field with the key's secret.
-pub(crate) const SECRET_ACCESS_KEY: &str = "AWS_SECRET_ACCESS_KEY";
+pub const SECRET_ACCESS_KEY: &str = "AWS_SECRET_ACCESS_KEY";
 /// The annotation with the moment at which the key in a Secret was made.
 pub(crate) const CREATED: &str = "stator.dev/key-created";
 /// The Secret with the authority that the operator makes for clients, and the ConfigMap with what they have to trust.
-pub(crate) const CLIENT_AUTHORITY: &str = "stator-client-ca";
+pub const CLIENT_AUTHORITY: &str = "stator-client-ca";
 /// The Secret with the certificate that it signs.
 pub(crate) const CLIENT_CERTIFICATE: &str = "stator-client-tls";
 /// The annotation of that Secret with the hosts that the certificate has.

@@ -19,13 +19,13 @@ pub(crate) const NODES: &str = "stator-nodes";
 /// The NetworkPolicy that lets nodes reach each other if another policy limits outgoing connections.
 pub(crate) const EGRESS: &str = "stator-nodes-egress";
 /// The Secret with the key of the authority.
-pub(crate) const AUTHORITY: &str = "stator-ca";
+pub const AUTHORITY: &str = "stator-ca";
 /// The port for clients.
 pub(crate) const CLIENT_PORT: u16 = 8000;
 /// The port for other nodes.
 pub(super) const PEER_PORT: u16 = 7000;
 /// The port of the admin API.
-pub(crate) const ADMIN_PORT: u16 = 9000;
+pub const ADMIN_PORT: u16 = 9000;
 
 /// The identity of the cluster, which never changes.
 pub(crate) fn identity(identity: &Identity) -> Object {

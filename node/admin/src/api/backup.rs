@@ -61,6 +61,9 @@ pub struct Backup {
     pub item_count: u64,
     /// Their bytes.
     pub size_bytes: u64,
+    /// How an object would declare the table that was backed up. Only the request for one backup has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub spec: Option<crate::TableSpec>,
 }
 
 /// How far a backup is.

@@ -44,7 +44,10 @@ pub async fn page(here: &impl Environment, after: Option<&str>) -> Result<Backup
 pub async fn one(here: &impl Environment, text: &str) -> Result<api::Backup, Failure> {
     let id = id(text)?;
     let is_current = catch_up(here, here.now() + CATCH_UP_TIME).await;
-    own(here, 1, |backup| backup.id == id)?.pop().ok_or_else(|| match is_current {
+    let spec =
+        here.view(|it| Some(stator_admin::TableSpec::describing(&it.catalog.backup(id)?.table)));
+    let backup = own(here, 1, |backup| backup.id == id)?.pop();
+    backup.map(|backup| api::Backup { spec, ..backup }).ok_or_else(|| match is_current {
         true => Failure::new(Reason::NotFound, format!("there is no backup {id}")),
         false => unavailable(PartitionId::CATALOG),
     })
@@ -150,6 +153,7 @@ pub(super) fn describe(backup: &Backup, cluster: ClusterId) -> api::Backup {
         table: backup.table.name.clone(),
         table_id: backup.table.id.to_string(),
         of_deleted_table: backup.kind == BackupKind::System,
+        spec: None,
         cluster: cluster.to_string(),
         object_store: backup.store.clone(),
         object: match &backup.kind {
