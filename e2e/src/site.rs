@@ -43,6 +43,21 @@ pub fn binary() -> PathBuf {
     path
 }
 
+/// `stator`, with an access key that clusters accept, and nothing of the user's own.
+pub fn stator() -> Command {
+    let built = || built_beside_this_test().with_file_name("stator");
+    let mut command = Command::new(env::var_os("STATOR_CLI").map_or_else(built, PathBuf::from));
+    let (id, secret) = crate::client::ACCESS_KEY;
+    command
+        .env_clear()
+        .env("AWS_EC2_METADATA_DISABLED", "true")
+        .env("HOME", "/nonexistent")
+        .env("AWS_ACCESS_KEY_ID", id)
+        .env("AWS_SECRET_ACCESS_KEY", secret)
+        .kill_on_drop(true);
+    command
+}
+
 /// A test lies in `<target>/<profile>/deps`, a binary in `<target>/<profile>`.
 fn built_beside_this_test() -> PathBuf {
     let test = env::current_exe().expect("a running program has a path");

@@ -26,6 +26,7 @@ mod mirrors;
 mod namespace;
 mod nodes;
 mod operator;
+mod plugin;
 mod pool;
 mod pool_rules;
 mod regions;
