@@ -5,6 +5,7 @@ pub mod archive_bill;
 pub mod backfill;
 pub mod cores;
 pub mod hot_item;
+pub mod insights;
 pub mod lag;
 pub mod listeners;
 pub mod memory;
@@ -60,6 +61,7 @@ pub const FIGURES: &[Figure] = &[
     sidecar::DISTANT,
     sidecar::IDLE,
     hot_item::FIGURE,
+    insights::FIGURE,
     memory::FIGURE,
     scan::FIGURE,
     start::FIGURE,
