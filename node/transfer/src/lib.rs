@@ -19,5 +19,5 @@ mod write;
 pub use layout::{Layout, Summary, is_data};
 pub use manifest::{Checksum, ExportFolder};
 pub use provenance::{ExportedTable, Provenance};
-pub use read::{Fault, Reader, Row, Step};
+pub use read::{Fault, Reader, Row, Step, decode_text};
 pub use write::{DataFile, NetChange};

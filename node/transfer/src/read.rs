@@ -27,6 +27,7 @@ mod local_json;
 mod records;
 mod unpack;
 
+pub use encoding::decode_text;
 pub use fault::Fault;
 
 /// Bytes of a row. The longest text of an item is 18 MB: a list of numbers with 126 digits each.

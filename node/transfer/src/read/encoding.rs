@@ -68,6 +68,17 @@ impl Decoder {
     }
 }
 
+/// A whole file as text.
+///
+/// # Errors
+/// If it is none.
+pub fn decode_text(file: &[u8]) -> Result<String, Fault> {
+    let (mut decoder, mut text) = (Decoder::default(), Vec::new());
+    decoder.decode(file, &mut text)?;
+    decoder.end(&mut text)?;
+    String::from_utf8(text).map_err(|_| Fault::NoText("in another encoding"))
+}
+
 /// The encoding of a file that begins so, and the length of its byte order mark.
 fn recognise(start: &[u8]) -> Result<(Encoding, usize), Fault> {
     let (little, big) = (Encoding::Utf16(u16::from_le_bytes), Encoding::Utf16(u16::from_be_bytes));

@@ -1,0 +1,169 @@
+//! Each format, and mistakes in it.
+
+use serde_json::{Value, json};
+use stator_convert::{Conversion, Remark};
+
+const SAM: &str = include_str!("samples/sam.yaml");
+const OF_SAM: &str = "AWS::StackName=shop Ship=http://ship/";
+const KEYS: &str = r#""KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}], "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}]"#;
+
+fn convert(text: &str, parameters: &str) -> Conversion {
+    let pairs = parameters.split(' ').filter_map(|it| it.split_once('='));
+    let mut conversion = Conversion::default();
+    conversion.read(
+        "file",
+        text.as_bytes(),
+        &pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+    );
+    conversion
+}
+
+fn lines(remarks: &[Remark]) -> String {
+    remarks.iter().map(|it| it.to_string() + "\n").collect()
+}
+
+fn manifests(conversion: &Conversion) -> Value {
+    assert_eq!(lines(&conversion.problems), "");
+    json!(conversion.manifests)
+}
+
+#[test]
+fn sam_gives_tables_and_triggers_by_its_parameters() {
+    let dev = convert(SAM, OF_SAM);
+    assert_eq!(
+        manifests(&dev)[0]["spec"],
+        json!({
+            "tableName": "shop-dev-orders",
+            "attributeDefinitions": [{"attributeName": "id", "attributeType": "N"}],
+            "keySchema": [{"attributeName": "id", "keyType": "HASH"}],
+            "provisionedThroughput": {"readCapacityUnits": 5, "writeCapacityUnits": 5},
+            "streamSpecification": {"streamEnabled": true, "streamViewType": "NEW_IMAGE"},
+            "timeToLive": {"enabled": true, "attributeName": "expires"},
+            "tags": [{"key": "version", "value": "1.10"}],
+        })
+    );
+    assert_eq!(dev.notes.iter().map(|it| it.line).collect::<Vec<_>>(), [25, 28, 30]);
+    let prod = manifests(&convert(SAM, &format!("{OF_SAM} Stage=prod Sessions=User_Sessions")));
+    let names: Vec<_> = prod.as_array().unwrap().iter().map(|it| &it["metadata"]["name"]).collect();
+    assert_eq!(
+        names,
+        ["shop-prod-orders", "user-sessions", "shop-prod-orders-audit", "ship-changes"]
+    );
+    assert_eq!(prod[0]["spec"]["deletionProtectionEnabled"], true);
+    assert_eq!(
+        prod[2]["spec"]["attributeDefinitions"],
+        json!([{"attributeName": "at", "attributeType": "N"}])
+    );
+    assert_eq!(prod[3]["spec"]["tableName"], "shop-prod-orders");
+    assert_eq!(prod[3]["spec"]["target"]["http"]["url"], "http://ship/");
+    assert_eq!(
+        prod[3]["spec"]["filterCriteria"]["filters"][0]["pattern"],
+        r#"{"eventName": ["INSERT"]}"#
+    );
+}
+
+#[test]
+fn a_global_table_of_cdk_takes_the_replica_of_the_region() {
+    let function = "arn:aws:lambda:eu-west-1:123456789012:function:carts";
+    let conversion = convert(
+        include_str!("samples/cdk.json"),
+        &format!("AWS::Region=eu-west-1 CartsA1B2=carts Handler={function}"),
+    );
+    let all = manifests(&conversion);
+    let (table, trigger) = (&all[0]["spec"], &all[1]["spec"]);
+    assert_eq!(
+        table["provisionedThroughput"],
+        json!({"readCapacityUnits": 9, "writeCapacityUnits": 2})
+    );
+    assert_eq!(
+        table["autoScaling"]["write"],
+        json!({"minCapacity": 2, "maxCapacity": 20, "targetUtilization": 70, "scaleInCooldown": "60s"})
+    );
+    assert_eq!(table["contributorInsights"], "ENABLED");
+    assert_eq!(table["continuousBackups"]["pointInTimeRecoveryEnabled"], true);
+    assert_eq!(
+        [&trigger["tableName"], &trigger["target"]["lambda"]["functionName"]],
+        ["carts", function]
+    );
+    assert!(lines(&conversion.notes).contains("file:16: Replicas does not carry over"));
+}
+
+#[test]
+fn create_table_describe_table_and_ack_give_the_same_spec() {
+    let created = format!(r#"{{"TableName": "orders", "BillingMode": "PAY_PER_REQUEST", {KEYS}}}"#);
+    let described = format!(
+        r#"{{"Table": {{"TableName": "orders", "TableStatus": "ACTIVE", "ItemCount": 7, "Novelty": 1, "GlobalSecondaryIndexes": [], {KEYS},
+            "ProvisionedThroughput": {{"NumberOfDecreasesToday": 0, "ReadCapacityUnits": 0, "WriteCapacityUnits": 0}}}}}}"#
+    );
+    let ack = "kind: ConfigMap\n---\nkind: List\nitems:\n- apiVersion: dynamodb.services.k8s.aws/v1alpha1\n  kind: Table\n  \
+        metadata: {name: first, namespace: shop}\n  spec:\n    tableName: orders\n    billingMode: PAY_PER_REQUEST\n    \
+        keySchema: [{<<: &id {attributeName: id}, keyType: HASH}]\n    attributeDefinitions: [{<<: *id, attributeType: S}]\n";
+    let [created, described, ack] = [&created, &described, ack].map(|text| convert(text, ""));
+    assert_eq!(manifests(&created), manifests(&described));
+    assert!(lines(&described.notes).starts_with("file:1: Novelty does not carry over"));
+    assert_eq!(manifests(&created)[0]["spec"], manifests(&ack)[0]["spec"]);
+    assert_eq!(manifests(&ack)[0]["metadata"], json!({"name": "first", "namespace": "shop"}));
+}
+
+#[test]
+fn a_model_has_the_items_of_its_table_and_of_its_facets() {
+    let saved = format!(
+        "\u{feff}{}",
+        include_str!("samples/workbench.json").replace("  ", "\t").replace('\n', "\r\n")
+    );
+    let conversion = convert(&saved, "");
+    assert_eq!(
+        manifests(&conversion)[0]["spec"]["globalSecondaryIndexes"][0]["keySchema"],
+        json!([{"attributeName": "at", "keyType": "HASH"}])
+    );
+    let first = json!({"topic": {"S": "café 😀"}, "at": {"N": "1"}, "open": {"BOOL": true}, "likes": {"L": []}});
+    assert_eq!(
+        conversion.items["Forum"],
+        [first, json!({"topic": {"S": "thé"}, "at": {"N": "2"}})]
+    );
+}
+
+#[test]
+fn what_is_wrong_or_unresolved_is_named_with_its_line_and_left_out() {
+    for (right, wrong, problem) in [
+        (
+            "AWS::StackName",
+            "AWS::Region",
+            "14: AWS::Region has no value here: give one with --parameter AWS::Region=VALUE",
+        ),
+        ("${Stage}", "${Orders}", "14: the functions refer to themselves"),
+        ("AttributeType: N", "AttributeType: X", "16: AttributeType must be one of S, N, B"),
+        ("id, KeyType", "other, KeyType", "18: spec.keySchema[0]"),
+        ("Stage, Read]", "Stage, Write]", "20: the mapping Units has no dev.Write"),
+        ("Units: 5", "Units: many", "21: WriteCapacityUnits must be a whole number"),
+        ("Units: 5", "Units: !ImportValue units", "21: units has no value"),
+        (
+            "TimeToLiveSpecification",
+            "TimeToLifeSpecification",
+            "24: TimeToLifeSpecification is not known",
+        ),
+        ("  Ship:", "  Pack:", "41: the trigger needs a target"),
+        ("BatchSize: 10", "BatchSize: 0", "46: spec.batchSize"),
+        ("  Sessions:", "  Orders:", "28: Orders is given twice"),
+        ("Units: 5", "Units: a: b", "21: this is not YAML or JSON"),
+    ] {
+        let conversion = convert(&SAM.replace(right, wrong), OF_SAM);
+        let problems = lines(&conversion.problems);
+        assert!(
+            problems.contains(&format!("file:{problem}")) && conversion.manifests.len() < 3,
+            "{wrong}: {problems}"
+        );
+    }
+}
+
+#[test]
+fn files_past_the_limits_are_refused() {
+    let aliases: String = (1..40).map(|it| format!("- &{it} [*{0}, *{0}]\n", it - 1)).collect();
+    for (text, problem) in [
+        (format!("- &0 {}\n{aliases}", "a".repeat(10_000)), "too many values"),
+        ("[".repeat(150) + &"]".repeat(150), "nested"),
+        (" ".repeat(17 << 20), "16 MiB"),
+    ] {
+        assert!(lines(&convert(&text, "").problems).contains(problem), "{problem}");
+    }
+}
