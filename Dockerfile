@@ -1,6 +1,6 @@
 # The images of Stator: `docker build --target node .` and `docker build --target operator .`
 #
-# An image has one program, the libraries that it needs, /licenses with an SBOM, and for nodes the public certificate authorities: no
+# An image has its programs, the libraries that they need, /licenses with an SBOM, and for nodes the public certificate authorities: no
 # shell, no package manager. The program runs as a user that owns nothing, and writes to the volumes that it is given.
 
 # An image that has the programs already. Without it, they are built below.
@@ -16,7 +16,7 @@ ARG PGO=on
 RUN .ci/optimize && .ci/image-root /images target/optimized/stator-node
 
 FROM source AS build-operator
-RUN cargo build --release --locked -p stator-operator && .ci/image-root /images target/release/stator-operator
+RUN cargo build --release --locked -p stator-operator -p stator-cli && .ci/image-root /images target/release/stator-operator target/release/stator
 
 FROM ${PROGRAMS:-build-node} AS node-files
 FROM ${PROGRAMS:-build-operator} AS operator-files
@@ -34,6 +34,9 @@ CMD ["dev"]
 
 FROM scratch AS operator
 LABEL org.opencontainers.image.licenses=Apache-2.0
+# For the pods of Migrations. It needs the same libraries.
+COPY --from=operator-files /images/stator/stator /
+COPY --from=operator-files /images/stator/licenses /licenses/stator
 COPY --from=operator-files /images/stator-operator /
 USER 65532:65532
 ENTRYPOINT ["/stator-operator"]

@@ -26,3 +26,4 @@ data:
   resource.customizations.health.stator.dev_GlobalTable: *health
   resource.customizations.health.stator.dev_AccessKey: *health
   resource.customizations.health.stator.dev_Trigger: *health
+  resource.customizations.health.stator.dev_Migration: *health

@@ -27,7 +27,7 @@ use tokio::sync::watch;
 
 use crate::clusters::Feature;
 use crate::context::{Context, MANAGER, RESYNC, Shared, is_paused, requeue, requeue_for};
-use crate::databases::{Databases, api, until_known, watched};
+use crate::databases::{Databases, api, until_served, watched};
 use crate::error::Error;
 use crate::kinds::{AccessKey, AccessKeyStatus, NodePool, Phase, Reason, Verdict};
 use crate::objects::Settings;
@@ -66,14 +66,8 @@ pub(crate) async fn run(
     pools: Store<NodePool>,
     stopped: &watch::Receiver<bool>,
 ) {
-    let look = async || {
-        Ok(api::<AccessKey>(context, scope)
-            .list_metadata(&ListParams::default().limit(1))
-            .await
-            .map(drop)?)
-    };
     tokio::select! {
-        _ = async { tokio::join!(until_known("AccessKey", &look), pools.wait_until_ready()) } => {}
+        () = until_served::<AccessKey>(context, scope, &pools) => {}
         () = until(stopped.clone()) => return,
     }
     let (objects, changed) = watched::<AccessKey>(context, scope);

@@ -86,6 +86,15 @@ pub struct NodeDefaults {
     )]
     pub image: String,
 
+    /// The image of the pods of Migrations, which has /stator
+    #[arg(
+        long,
+        env = "STATOR_MIGRATION_IMAGE",
+        value_name = "IMAGE",
+        default_value = concat!("localhost/stator/operator:", env!("CARGO_PKG_VERSION"))
+    )]
+    pub migration_image: String,
+
     /// The AWS region of all clusters
     #[arg(long, env = "STATOR_REGION", default_value = "us-east-1", value_parser = region)]
     pub region: String,

@@ -50,6 +50,7 @@ pub(crate) struct Context {
     pub(crate) metrics: Metrics,
     /// The image of nodes whose pool names none.
     pub(crate) image: String,
+    pub(crate) migration_image: String,
     pub(crate) region: String,
     pub(crate) rollout: Rollout,
     pub(crate) platform: Platform,
@@ -83,6 +84,7 @@ impl Context {
             scalers: Scalers::default(),
             metrics,
             image: nodes.image.clone(),
+            migration_image: nodes.migration_image.clone(),
             region: nodes.region.clone(),
             platform: if nodes.openshift { Platform::OpenShift } else { Platform::Kubernetes },
             rollout: Rollout::new(cli),

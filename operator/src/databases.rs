@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures_util::Stream;
 use k8s_openapi::NamespaceResourceScope;
+use kube::api::ListParams;
 use kube::runtime::events::EventType;
 use kube::runtime::reflector::{self, Store};
 use kube::runtime::{Predicate, WatchStreamExt, predicates, watcher};
@@ -74,6 +75,19 @@ pub(crate) async fn until_known<F: Future<Output = Result<(), Error>>>(
         }
         tokio::time::sleep(Duration::from_secs(10)).await;
     }
+}
+
+/// Waits until the API server serves a kind, and the pools are known.
+pub(crate) async fn until_served<K>(context: &Context, scope: Option<&str>, pools: &Store<NodePool>)
+where
+    K: Resource<Scope = NamespaceResourceScope, DynamicType = ()>
+        + Clone
+        + DeserializeOwned
+        + Debug,
+{
+    let (api, kind, one) = (api::<K>(context, scope), K::kind(&()), ListParams::default().limit(1));
+    let look = || async { Ok(api.list_metadata(&one).await.map(drop)?) };
+    let _ = tokio::join!(until_known(&kind, look), pools.wait_until_ready());
 }
 
 impl Databases {

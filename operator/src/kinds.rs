@@ -1,5 +1,5 @@
 //! The kinds of objects that users write: `Table`, `NodePool`, `ObjectStore`, `Backup`, `BackupSchedule`, `RemoteCluster`,
-//! `ClusterRestore`, `GlobalTable`, `AccessKey` and `Trigger`, of the group stator.dev.
+//! `ClusterRestore`, `GlobalTable`, `AccessKey`, `Trigger` and `Migration`, of the group stator.dev.
 //!
 //! Here are their types, their schemas, and the rules that the API server checks. Every field has an effect. Defaults of a `spec` are
 //! applied by the code that reads it, never by the schema: an object stays as it was written, and tools that compare it with Git find no
@@ -12,6 +12,7 @@ mod cluster_restore;
 mod condition;
 mod crd;
 mod global_table;
+mod migration;
 mod node_pool;
 mod object_store;
 mod pod_template;
@@ -44,6 +45,7 @@ pub use global_table::{
     ConsistencyMode, GlobalTable, GlobalTableSpec, GlobalTableStatus, ReplicaDeletionPolicy,
     ReplicaSpec, ReplicaState,
 };
+pub use migration::{Migration, MigrationCutover, MigrationSide, MigrationSpec, MigrationStatus};
 pub use node_pool::{NodePool, NodePoolSpec, NodePoolStatus, Storage, WhenScaled};
 pub use object_store::{ObjectStore, ObjectStoreSpec, ObjectStoreStatus};
 pub use pod_template::{ContainerFields, PodFields, PodMetadata, PodTemplate};

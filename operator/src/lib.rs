@@ -32,13 +32,14 @@ pub mod kinds;
 pub mod layout;
 mod lease;
 mod metrics;
+mod migrations;
 mod mirrors;
 mod node_pool;
 mod objects;
 mod obstacles;
 mod policy_warnings;
 pub mod process;
-mod quantity;
+pub mod quantity;
 mod regions;
 mod scaling;
 mod table;
@@ -54,4 +55,5 @@ pub mod names {
     };
     pub use crate::objects::cluster::{ADMIN_PORT, AUTHORITY};
     pub use crate::objects::selector_text;
+    pub use crate::table::ADOPT;
 }

@@ -23,6 +23,7 @@ pub(crate) mod cluster;
 mod egress_rules;
 mod encryption;
 mod ingress;
+pub(crate) mod migration;
 mod nodes;
 mod recovery;
 mod regions;

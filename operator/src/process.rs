@@ -214,6 +214,7 @@ async fn run_controllers(
     let linking = regions::run(context, scope, (pools.clone(), tables.clone()), stopped);
     let granting = access_keys::run(context, scope, pools.clone(), stopped);
     let triggering = crate::triggers::run(context, scope, pools.clone(), stopped);
+    let migrating = crate::migrations::run(context, scope, pools.clone(), stopped);
     let showing = async {
         if cli.mirror_tables {
             tokio::select! {
@@ -224,7 +225,7 @@ async fn run_controllers(
     };
     tokio::join!(
         providing, declaring, scaling, backing_up, restoring, linking, granting, triggering,
-        showing
+        migrating, showing
     );
 }
 

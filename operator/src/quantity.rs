@@ -14,6 +14,11 @@ pub(crate) fn value(text: &str) -> Option<f64> {
     Some(billionths(text)? as f64 / 1e9)
 }
 
+/// A size such as `10Gi`, in bytes.
+pub fn bytes(text: &str) -> Option<u64> {
+    u64::try_from(billionths(text)? / 1_000_000_000).ok()
+}
+
 /// A quantity in the smallest unit, `n`.
 fn billionths(text: &str) -> Option<i128> {
     let end = text.find(|it: char| !it.is_ascii_digit() && it != '.').unwrap_or(text.len());

@@ -45,7 +45,7 @@ const AT_ONCE: u16 = 32;
 /// The object waits until the nodes have released its table.
 const FINALIZER: &str = "stator.dev/table";
 /// An object with this annotation, if it is "true", takes over a table that clients made.
-pub(crate) const ADOPT: &str = "stator.dev/adopt";
+pub const ADOPT: &str = "stator.dev/adopt";
 /// An object with this annotation is deleted at once, whether or not its table is released.
 pub(crate) const ABANDON: &str = "stator.dev/abandon";
 /// How often to look for tables whose nodes no longer answer. No request is sent for it.

@@ -11,7 +11,6 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
-use kube::api::ListParams;
 use kube::runtime::Controller;
 use kube::runtime::controller::{Action, Config};
 use kube::runtime::finalizer::Event;
@@ -23,7 +22,7 @@ use tokio::sync::watch;
 
 use crate::clusters::Feature;
 use crate::context::{MANAGER, Shared, is_paused, requeue};
-use crate::databases::{Databases, api, until_known, watched};
+use crate::databases::{Databases, api, until_served, watched};
 use crate::error::Error;
 use crate::kinds::{NodePool, Phase, Reason, Trigger, TriggerStatus, Verdict};
 use crate::process::until;
@@ -44,14 +43,8 @@ pub(crate) async fn run(
     pools: Store<NodePool>,
     stopped: &watch::Receiver<bool>,
 ) {
-    let look = async || {
-        Ok(api::<Trigger>(context, scope)
-            .list_metadata(&ListParams::default().limit(1))
-            .await
-            .map(drop)?)
-    };
     tokio::select! {
-        _ = async { tokio::join!(until_known("Trigger", &look), pools.wait_until_ready()) } => {}
+        () = until_served::<Trigger>(context, scope, &pools) => {}
         () = until(stopped.clone()) => return,
     }
     let (objects, changed) = watched::<Trigger>(context, scope);

@@ -89,6 +89,8 @@ spec:
           valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
         - name: POD_IPS
           valueFrom: {fieldRef: {fieldPath: status.podIPs}}
+        - name: STATOR_MIGRATION_IMAGE
+          value: {{ include "stator.image" (list . .Values.operator.image) }}
         - name: STATOR_NODE_IMAGE
           value: {{ include "stator.image" (list . .Values.node.image) }}
         {{- with .Values.region }}

@@ -9,7 +9,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [stator.dev]
-  resources: [tables, nodepools, objectstores, backups, backupschedules, clusterrestores, remoteclusters, globaltables, accesskeys, triggers]
+  resources: [tables, nodepools, objectstores, backups, backupschedules, clusterrestores, remoteclusters, globaltables, accesskeys, triggers, migrations]
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -22,6 +22,6 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [stator.dev]
-  resources: [tables, nodepools, nodepools/scale, objectstores, backups, backupschedules, clusterrestores, remoteclusters, globaltables, accesskeys, triggers]
+  resources: [tables, nodepools, nodepools/scale, objectstores, backups, backupschedules, clusterrestores, remoteclusters, globaltables, accesskeys, triggers, migrations]
   verbs: [create, delete, deletecollection, patch, update]
 {{- end }}

@@ -29,6 +29,7 @@ const OTHER_KINDS: &[&str] = &[
     "ClusterRestore",
     "RemoteCluster",
     "GlobalTable",
+    "Migration",
 ];
 /// Bytes of a file, at most: 1,000 tables with room for comments.
 pub const FILE_BYTES: usize = 1024 * 1024;

@@ -45,6 +45,18 @@ pub(crate) enum Error {
     File { path: PathBuf, source: io::Error },
     #[error("cannot listen on --port: {0}")]
     Port(io::Error),
+    #[error("cannot listen on --metrics-listen: {0}")]
+    MetricsPort(io::Error),
+    #[error("a migration has two databases: name them with --from and --to")]
+    TwoDatabases,
+    #[error("{0} has no tables: check the region and the profile")]
+    NoTables(String),
+    #[error("there is no migration in {}: name its directory with --state", .0.display())]
+    NoMigration(PathBuf),
+    #[error("the migration in {} has other tables: name none, or another --state", .0.display())]
+    OtherTables(PathBuf),
+    #[error(transparent)]
+    Migration(#[from] stator_migrate::Error),
     #[error(transparent)]
     Io(#[from] io::Error),
     #[error(transparent)]

@@ -8,6 +8,7 @@ mod error;
 mod kubernetes;
 mod options;
 mod output;
+mod progress;
 mod target;
 
 use std::process::ExitCode;
@@ -15,7 +16,8 @@ use std::process::ExitCode;
 use stator_commands::output::fail;
 
 use self::commands::{
-    admin, backup, completion, console, env, logs, nodes, report, restore, sql, status,
+    admin, backup, completion, console, convert, env, files, logs, migrate, nodes, report, restore,
+    sql, status,
 };
 use self::error::Result;
 use self::options::{Cli, Command};
@@ -33,6 +35,10 @@ async fn run(Cli { global, command }: Cli) -> Result<ExitCode> {
         Command::Status => return status::run(&global).await,
         Command::Env(options) => return env::run(&global, options).await,
         Command::Admin(options) => return admin::run(&global, options).await,
+        Command::Migrate(command) => return migrate::run(&global, *command).await,
+        Command::Convert(options) => return convert::run(&global, options),
+        Command::Load(options) => return files::load(&global, options).await,
+        Command::Dump(options) => files::dump(&global, options).await?,
         Command::Console(options) => console::run(&global, options).await?,
         Command::Sql(options) => sql::run(&global, options).await?,
         Command::Backup(options) => backup::run(&global, options).await?,

@@ -8,7 +8,9 @@ use k8s_openapi::jiff::SignedDuration;
 use stator_commands::output::program;
 use url::Url;
 
-use crate::commands::{admin, backup, console, env, logs, nodes, report, restore, sql};
+use crate::commands::{
+    admin, backup, console, convert, env, files, logs, migrate, nodes, report, restore, sql,
+};
 use crate::kubernetes::{Flags, Wait};
 use crate::output::Output;
 
@@ -51,6 +53,15 @@ pub(crate) enum Command {
     Env(env::Options),
     /// Run PartiQL statements
     Sql(sql::Options),
+    /// Put the rows of a local file into a table
+    Load(files::LoadOptions),
+    /// Write the items of a table to a local file
+    Dump(files::DumpOptions),
+    /// Print Table and Trigger manifests for CloudFormation, SAM, CDK, ACK and other definitions
+    Convert(convert::Options),
+    /// Move tables from DynamoDB, to it or between clusters, while they serve
+    #[command(subcommand)]
+    Migrate(Box<migrate::Command>),
     /// Back a table up, and wait until it can be restored
     Backup(backup::Options),
     /// Make a new table from a backup, or from another table at some second

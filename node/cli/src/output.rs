@@ -1,5 +1,7 @@
 //! Answers for people and for programs.
 
+use std::process::ExitCode;
+
 use clap::ValueEnum;
 use serde::Serialize;
 use stator_commands::output::println;
@@ -19,6 +21,10 @@ impl Output {
             Self::Json => println(&serde_json::json!(answer).to_string()),
         }
     }
+}
+
+pub(crate) const fn exit_code(is_fine: bool) -> ExitCode {
+    if is_fine { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 pub(crate) fn table<const N: usize>(

@@ -8,10 +8,10 @@ use kube::CustomResourceExt;
 use serde_json::json;
 
 use super::{
-    AccessKey, Backup, BackupSchedule, ClusterRestore, FEWEST_NODES, GlobalTable, NodePool,
-    ObjectStore, RemoteCluster, Table, Trigger, access_key, backup, backup_schedule,
-    cluster_restore, global_table, node_pool, object_store, reference, remote_cluster, table,
-    trigger,
+    AccessKey, Backup, BackupSchedule, ClusterRestore, FEWEST_NODES, GlobalTable, Migration,
+    NodePool, ObjectStore, RemoteCluster, Table, Trigger, access_key, backup, backup_schedule,
+    cluster_restore, global_table, migration, node_pool, object_store, reference, remote_cluster,
+    table, trigger,
 };
 
 /// A rule in the Common Expression Language, over a whole object: `self`, and `oldSelf` when it is changed.
@@ -67,7 +67,7 @@ pub fn files() -> Vec<(String, String)> {
 }
 
 /// The definitions of all kinds.
-pub fn definitions() -> [CustomResourceDefinition; 10] {
+pub fn definitions() -> [CustomResourceDefinition; 11] {
     [
         definition(Table::crd(), table::COLUMNS, table::RULES),
         definition(NodePool::crd(), node_pool::COLUMNS, node_pool::RULES),
@@ -79,6 +79,7 @@ pub fn definitions() -> [CustomResourceDefinition; 10] {
         definition(GlobalTable::crd(), global_table::COLUMNS, global_table::RULES),
         definition(AccessKey::crd(), access_key::COLUMNS, access_key::RULES),
         definition(Trigger::crd(), trigger::COLUMNS, trigger::RULES),
+        definition(Migration::crd(), migration::COLUMNS, migration::RULES),
     ]
 }
 

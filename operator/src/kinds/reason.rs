@@ -143,6 +143,16 @@ pub enum Reason {
     TriggerEnabling,
     /// The target of the trigger is not reached, or fails.
     TriggerFailing,
+    /// The migration starts, copies, catches up or cuts over.
+    Migrating,
+    /// The target of the migration follows its source.
+    Following,
+    /// The cutover is done.
+    CutOver,
+    /// The cutover has failed, and the migration follows as before.
+    CutoverFailed,
+    /// The pod of the migration has stopped with an error.
+    MigrationFailed,
     /// A node cannot start because its files are damaged, and gets a new disk.
     DiskDamaged,
     /// The same, but a user has to give it the disk.

@@ -139,20 +139,12 @@ pub(super) fn pod_template(frame: Frame<'_>, set: &Set, image: &str, region: &st
     // Only nodes that start need to know that the cluster is formed: no node restarts because of that.
     let config = node_yaml(frame, set, region, &frame.identity.initial_nodes);
     let config = format!("{:016x}", xxh3_64(config.as_bytes()));
-    let mut security = json!({
-        "runAsNonRoot": true,
-        "fsGroupChangePolicy": "OnRootMismatch",
-        "seccompProfile": {"type": "RuntimeDefault"},
-    });
-    if frame.platform == Platform::Kubernetes {
-        merge(&mut security, json!({"runAsUser": USER, "runAsGroup": USER, "fsGroup": USER}));
-    }
     let mut pod = json!({
         "serviceAccountName": NODES,
         "automountServiceAccountToken": false,
         "enableServiceLinks": false,
         "terminationGracePeriodSeconds": STOP_SECONDS,
-        "securityContext": security,
+        "securityContext": pod_security(frame.platform),
         "topologySpreadConstraints": [{
             "maxSkew": 1,
             "topologyKey": "kubernetes.io/hostname",
@@ -205,8 +197,20 @@ fn volumes(frame: Frame<'_>, set: &Set) -> Vec<Value> {
 }
 
 /// What the Pod Security Standard `restricted` asks of a container, and more.
-fn restricted() -> Value {
+pub(super) fn restricted() -> Value {
     json!({"allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true, "capabilities": {"drop": ["ALL"]}})
+}
+
+pub(super) fn pod_security(platform: Platform) -> Value {
+    let mut security = json!({
+        "runAsNonRoot": true,
+        "fsGroupChangePolicy": "OnRootMismatch",
+        "seccompProfile": {"type": "RuntimeDefault"},
+    });
+    if platform == Platform::Kubernetes {
+        merge(&mut security, json!({"runAsUser": USER, "runAsGroup": USER, "fsGroup": USER}));
+    }
+    security
 }
 
 fn container(frame: Frame<'_>, image: &str) -> Value {

@@ -25,6 +25,8 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::KeyAccepted
         | Reason::Delivering
         | Reason::TriggerDisabled
+        | Reason::Following
+        | Reason::CutOver
         | Reason::RemoteReached
         | Reason::ThisCluster
         | Reason::Replicating
@@ -46,6 +48,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::DiskDamaged
         | Reason::TriggerEnabling
         | Reason::TriggerFailing
+        | Reason::Migrating
         | Reason::AuthorityChanging
         | Reason::ClusterDegraded
         | Reason::Restoring
@@ -96,6 +99,8 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::LossNotAccepted
         | Reason::NotRestored
         | Reason::KeyMissing
+        | Reason::CutoverFailed
+        | Reason::MigrationFailed
         | Reason::DisksElsewhere => (Phase::Stalled, ["Degraded", "Failed"]),
         Reason::Paused => (Phase::Stalled, ["Suspended", "Failed"]),
         Reason::Suspended => (Phase::Ready, ["Suspended", "Current"]),

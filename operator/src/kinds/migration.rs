@@ -1,0 +1,172 @@
+//! `Migration`: runs `stator migrate` in a pod.
+
+use k8s_openapi::api::core::v1::ResourceRequirements;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use kube::CustomResource;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::Storage;
+use super::crd::{Column, Rule};
+
+/// What is moved, from where to where.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema, CustomResource)]
+#[kube(
+    group = "stator.dev",
+    version = "v1alpha1",
+    kind = "Migration",
+    doc = "Moves tables from one database with the DynamoDB API to another while they serve.",
+    namespaced,
+    status = "MigrationStatus",
+    shortname = "smig",
+    category = "stator",
+    derive = "PartialEq"
+)]
+#[serde(rename_all = "camelCase")]
+pub struct MigrationSpec {
+    /// The tables, each as NAME or SOURCE=TARGET. Cannot be changed.
+    #[schemars(
+        length(min = 1, max = 500),
+        inner(length(max = 511), regex(pattern = r"^[\w.-]{3,255}(=[\w.-]{3,255})?$"))
+    )]
+    pub tables: Vec<String>,
+    /// The source; the database of this namespace if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub from: Option<MigrationSide>,
+    /// The target; the database of this namespace if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub to: Option<MigrationSide>,
+    /// Whether a source table without a stream gets one.
+    #[serde(default)]
+    pub enable_stream: bool,
+    /// Whether the target gets point-in-time recovery where the source has it; true if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub point_in_time_recovery: Option<bool>,
+    /// Read units of the source that the copy and the comparison take each second; 1000 if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1))]
+    pub read_units: Option<i32>,
+    /// Segments that are read at once; 8 if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 256))]
+    pub parallel: Option<i32>,
+    /// s3://BUCKET/PREFIX, to copy from an export and not by Scan.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = "^s3://.+"))]
+    pub export: Option<String>,
+    /// The volume with positions and changes that wait; 10Gi if absent. It stays when the Migration is deleted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub storage: Option<Storage>,
+    /// The ServiceAccount of the pod, for credentials by IRSA or EKS Pod Identity.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub service_account_name: Option<String>,
+    /// The resources of the pod.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resources: Option<ResourceRequirements>,
+    /// Set it after the writers have stopped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cutover: Option<MigrationCutover>,
+}
+
+/// A database. With a region alone it is AWS. With neither region nor endpoint it is the database of this namespace.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct MigrationSide {
+    /// Its region. Without an endpoint: a region of AWS.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1))]
+    pub region: Option<String>,
+    /// Its URL.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = "^https?://[^/]+/?$"))]
+    pub endpoint: Option<String>,
+    /// The authorities of its certificate, in PEM.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ca_certificate: Option<String>,
+    /// A Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and perhaps AWS_SESSION_TOKEN.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub secret_name: Option<String>,
+    /// A role to assume.
+    #[serde(rename = "roleARN", skip_serializing_if = "Option::is_none")]
+    pub role_arn: Option<String>,
+}
+
+/// A request for a cutover.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct MigrationCutover {
+    /// A cutover is tried once. Raise this number to try again.
+    pub attempt: i32,
+    /// How long no client may write before the tables are compared; 30 if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0))]
+    pub quiet_seconds: Option<i32>,
+    /// Keeps a way back: afterwards changes go from the target to the source.
+    #[serde(default)]
+    pub reverse: bool,
+    /// Takes the way back.
+    #[serde(default)]
+    pub back: bool,
+    /// Writes items that differ as the side that was serving has them.
+    #[serde(default)]
+    pub repair: bool,
+}
+
+/// How a migration is.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct MigrationStatus {
+    /// The generation of the object that this status belongs to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub observed_generation: Option<i64>,
+    /// How the object is: Ready, Reconciling and Stalled.
+    #[serde(default)]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
+    pub conditions: Vec<Condition>,
+    /// Pending, Preparing, Copying, CatchingUp, Following, WaitingForQuiet, Verifying, Switching, Reversed, CutOver, CutBack or Failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub phase: Option<String>,
+    /// All changes that are older have been applied.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lag_seconds: Option<i64>,
+    /// How much of the phase is done.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub percent: Option<i64>,
+    /// How long the phase will take.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seconds_left: Option<i64>,
+}
+
+impl MigrationCutover {
+    /// It differs for each request.
+    pub(crate) fn id(&self) -> String {
+        let Self { attempt, reverse, back, repair, .. } = self;
+        format!("{attempt}-{reverse}-{back}-{repair}")
+    }
+}
+
+/// What `kubectl get` shows.
+pub(super) const COLUMNS: &[Column] = &[
+    Column::READY,
+    Column::new("Phase", "string", ".status.phase"),
+    Column::new("Percent", "integer", ".status.percent"),
+    Column::new("Lag", "integer", ".status.lagSeconds"),
+    Column::REASON,
+    Column::AGE,
+    Column::MESSAGE,
+];
+
+/// What the API server refuses.
+pub(super) const RULES: &[Rule] = &[
+    Rule {
+        field: ".spec.tables",
+        rule: "self.spec.tables == oldSelf.spec.tables",
+        message: "a migration keeps its tables: write another for the others",
+    },
+    Rule {
+        field: ".spec.cutover",
+        rule: "!has(oldSelf.spec.cutover) || has(self.spec.cutover) || !has(oldSelf.status) || !has(oldSelf.status.phase) || \
+               !(oldSelf.status.phase in ['CutOver', 'CutBack', 'Reversed'])",
+        message: "removing it does not undo a cutover: the way back is `back: true`",
+    },
+];

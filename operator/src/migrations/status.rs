@@ -1,0 +1,160 @@
+//! The status of a Migration, from what its pod shows.
+
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
+use serde::Deserialize;
+
+use crate::kinds::{MigrationSpec, MigrationStatus, Reason, Verdict};
+use crate::objects::migration::PORT;
+
+/// With more lag it is not Ready.
+const LAG_SECONDS: i64 = 60;
+
+/// What `stator migrate run` answers at `/status`.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Report {
+    phase: String,
+    is_reversed: bool,
+    lag_seconds: i64,
+    percent: Option<i64>,
+    seconds_left: Option<i64>,
+    outcome: Option<Outcome>,
+}
+
+#[derive(Deserialize)]
+struct Outcome {
+    id: String,
+    error: Option<String>,
+}
+
+pub(super) enum Observed {
+    Pending(String),
+    Running(Report),
+    Failed(String),
+    /// With its last line, which says where clients may write.
+    Ended(String),
+}
+
+pub(super) fn has_ended(status: &MigrationStatus) -> bool {
+    matches!(status.phase.as_deref(), Some("CutOver" | "CutBack"))
+}
+
+impl Observed {
+    /// Why a pod does not answer.
+    pub(super) fn of_silent(pod: &Pod) -> Self {
+        let (name, status) = (pod.name_any(), pod.status.clone().unwrap_or_default());
+        let container = status.container_statuses.into_iter().flatten().next().unwrap_or_default();
+        let state = container.state.unwrap_or_default();
+        if state.running.is_some() {
+            return Self::Pending(format!(
+                "the pod {name} does not answer yet; the operator must reach its port {PORT}"
+            ));
+        }
+        let exit = state.terminated.or(container.last_state.and_then(|it| it.terminated));
+        if let Some(exit) = exit.filter(|it| it.exit_code != 0) {
+            let log = exit.message.unwrap_or_default();
+            let cause = log.lines().rev().find_map(|line| line.strip_prefix("stator: "));
+            let other = || {
+                format!(
+                    "the pod {name} has stopped ({}): see its log",
+                    exit.reason.unwrap_or_default()
+                )
+            };
+            return Self::Failed(cause.map_or_else(other, str::to_owned));
+        }
+        let unscheduled =
+            status.conditions.into_iter().flatten().find(|it| it.type_ == "PodScheduled");
+        let cause =
+            state.waiting.and_then(|it| it.message).or(unscheduled.and_then(|it| it.message));
+        Self::Pending(cause.map_or_else(
+            || format!("the pod {name} starts"),
+            |it| format!("the pod {name} waits: {it}"),
+        ))
+    }
+
+    pub(super) fn describe(self, spec: &MigrationSpec) -> (Verdict, MigrationStatus) {
+        let of = |phase: &str| MigrationStatus {
+            phase: Some(phase.to_owned()),
+            ..MigrationStatus::default()
+        };
+        match self {
+            Self::Pending(cause) => (Verdict::reconciling(Reason::Migrating, cause), of("Pending")),
+            Self::Failed(cause) => (Verdict::stalled(Reason::MigrationFailed, cause), of("Failed")),
+            Self::Ended(line) => {
+                let phase = if line.starts_with("Cut back") { "CutBack" } else { "CutOver" };
+                (Verdict::ready(Reason::CutOver, line.trim()), of(phase))
+            }
+            Self::Running(report) => {
+                let phase = if report.is_reversed && report.phase == "Following" {
+                    "Reversed"
+                } else {
+                    &report.phase
+                };
+                let Report { lag_seconds, percent, seconds_left, .. } = report;
+                (
+                    report.verdict(spec),
+                    MigrationStatus {
+                        lag_seconds: Some(lag_seconds),
+                        percent,
+                        seconds_left,
+                        ..of(phase)
+                    },
+                )
+            }
+        }
+    }
+}
+
+impl Report {
+    /// While a cutover is asked for, Ready means that it is done.
+    fn verdict(&self, spec: &MigrationSpec) -> Verdict {
+        let busy = |message| Verdict::reconciling(Reason::Migrating, message);
+        let outcome = spec
+            .cutover
+            .as_ref()
+            .map(|request| self.outcome.as_ref().filter(|it| it.id == request.id()));
+        match outcome {
+            Some(None) => busy("the cutover is not complete: writers must wait"),
+            Some(Some(Outcome { error: Some(error), .. })) => Verdict::stalled(
+                Reason::CutoverFailed,
+                format!("{error} (raise spec.cutover.attempt)"),
+            ),
+            _ if self.phase != "Following" || self.lag_seconds > LAG_SECONDS => {
+                busy("it copies, or catches up")
+            }
+            _ if self.is_reversed => Verdict::ready(
+                Reason::CutOver,
+                "writers may go on at the target; their changes go to the source",
+            ),
+            _ => Verdict::ready(
+                Reason::Following,
+                "the target follows the source: stop the writers, and set spec.cutover",
+            ),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, from_value, json};
+
+    use super::*;
+
+    fn reason(cutover: Value, lag: i64, outcome: Value) -> Reason {
+        let report = json!({"phase": "Following", "isReversed": false, "lagSeconds": lag, "outcome": outcome});
+        from_value::<Report>(report)
+            .unwrap()
+            .verdict(&from_value(json!({"tables": [], "cutover": cutover})).unwrap())
+            .reason
+    }
+
+    #[test]
+    fn it_is_not_ready_while_it_lags_or_a_cutover_is_open() {
+        let failed = json!({"id": "1-false-false-false", "error": "clients still write"});
+        assert_eq!(reason(json!(null), 1, failed.clone()), Reason::Following);
+        assert_eq!(reason(json!(null), 61, json!(null)), Reason::Migrating);
+        assert_eq!(reason(json!({"attempt": 1}), 1, failed.clone()), Reason::CutoverFailed);
+        assert_eq!(reason(json!({"attempt": 2}), 1, failed), Reason::Migrating);
+    }
+}
