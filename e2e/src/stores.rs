@@ -126,6 +126,11 @@ impl Database {
         self.node.process()
     }
 
+    /// The URL for clients.
+    pub fn endpoint(&self) -> String {
+        self.node.endpoint()
+    }
+
     /// Runs `stator-node admin`, and returns what it prints, also if it fails: null if it succeeds without a word.
     ///
     /// # Panics

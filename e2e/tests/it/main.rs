@@ -25,6 +25,7 @@ mod local_indexes;
 #[cfg(target_os = "linux")]
 mod longest;
 mod manifests;
+mod migrate;
 mod neighbours;
 mod object_stores;
 mod one_process;

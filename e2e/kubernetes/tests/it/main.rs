@@ -22,6 +22,7 @@ mod hosts;
 mod image;
 mod indexes;
 mod manifests;
+mod migrations;
 mod mirrors;
 mod namespace;
 mod nodes;

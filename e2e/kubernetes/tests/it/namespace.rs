@@ -162,6 +162,7 @@ impl Namespace {
             "GlobalTable",
             "AccessKey",
             "Trigger",
+            "Migration",
         ] {
             for object in self.ours(kind).list(&ListParams::default()).await.into_iter().flatten() {
                 let status = object.data.get("status");

@@ -1,0 +1,211 @@
+//! `stator migrate`, `load` and `dump`.
+
+#![expect(
+    clippy::indexing_slicing,
+    clippy::unwrap_used,
+    reason = "a test is to fail if an answer has another shape"
+)]
+
+mod api;
+mod files;
+mod live;
+mod proxy;
+mod stops;
+mod tool;
+
+use std::fs;
+use std::time::UNIX_EPOCH;
+
+use serde_json::{Value, json};
+use stator_e2e::client::ACCESS_KEY;
+use stator_e2e::cluster::{Cluster, free_addresses};
+use stator_e2e::run::{cases, evidence};
+use stator_e2e::site::Site;
+use stator_e2e::stores::moto::Moto;
+use stator_e2e::stores::{Database, LIMIT};
+use stator_e2e::wait::eventually;
+
+use self::api::{Api, item, key, stream};
+use self::proxy::Proxy;
+use self::tool::Tool;
+use crate::clients::client_programs;
+
+/// One node with the table `orders`. It is both sides.
+struct Setup {
+    database: Database,
+    api: Api,
+    tool: Tool,
+    sides: String,
+}
+
+async fn setup(settings: Value, items: u64) -> Setup {
+    let database = Database::on(Site::new()).await;
+    let api = Api::new(database.endpoint());
+    api.create("orders", settings).await;
+    api.fill("orders", items).await;
+    Setup { database, sides: format!("--from {0} --to {0}", api.url), api, tool: Tool::new() }
+}
+
+async fn spoil_copy(api: &Api) {
+    api.call("PutItem", "copy", json!({"Item": item(7, 1)})).await;
+    api.call("DeleteItem", "copy", json!({"Key": key(8)})).await;
+    api.call("PutItem", "copy", json!({"Item": item(9_000_000, 0)})).await;
+}
+
+#[tokio::test]
+async fn verify_resumes_and_finds_one_changed_one_missing_and_one_extra_item() {
+    let items = if cases(1) == 1 { 2000 } else { 1_000_000 };
+    let Setup { database: _database, api, tool, sides } = setup(json!({}), items).await;
+    api.create("copy", json!({})).await;
+    api.fill("copy", items).await;
+    spoil_copy(&api).await;
+    let mut reordered = item(10, 0);
+    reordered["texts"]["SS"].as_array_mut().unwrap().reverse();
+    api.call("PutItem", "copy", json!({"Item": reordered})).await;
+
+    let verify = format!("migrate verify {sides} orders=copy");
+    let mut slow = tool.start(&format!("{verify} --read-units 10"));
+    let checkpoint = eventually("a checkpoint", LIMIT, async || {
+        let mut files =
+            fs::read_dir(tool.path("stator-migration/verify")).ok()?.flatten().map(|it| it.path());
+        files.find(|it| it.extension().is_some_and(|it| it == "json"))
+    })
+    .await;
+    slow.kill().await.unwrap();
+    // The mark shows that it has not started over, and the rest that no item is counted twice.
+    let mut saved: Value = fs::read_to_string(&checkpoint).unwrap().parse().unwrap();
+    saved["sum"]["sourceItems"] = json!(saved["sum"]["sourceItems"].as_u64().unwrap() + 1);
+    fs::write(&checkpoint, saved.to_string()).unwrap();
+    let printed = tool.exits(1, &format!("{verify} --read-units 10000000 -o json"), "").await;
+    let found = &printed.lines().next().unwrap().parse::<Value>().unwrap()["copy"];
+    assert_eq!(
+        [&found["sourceItems"], &found["targetItems"], &found["different"]],
+        [items + 1, items, 3]
+    );
+    for (number, problem) in [(7, "changed: version"), (8, "missing"), (9_000_000, "extra")] {
+        let expected = json!({"key": key(number).to_string(), "problem": problem});
+        assert!(found["differences"].as_array().unwrap().contains(&expected), "{found}");
+    }
+    assert!(!checkpoint.exists());
+    evidence("verify", &[("items", &items)]);
+}
+
+#[tokio::test]
+async fn a_cutover_fails_for_differences_repairs_them_and_goes_on_after_a_refusal() {
+    let Setup { database: _database, api, tool, .. } = setup(stream("OLD_IMAGE"), 30).await;
+    let (proxy, host) = (Proxy::start(&api).await, free_addresses(1)[0]);
+    let run = format!(
+        "migrate run --from {} --to {} orders=copy --metrics-listen {host}:9090",
+        api.url, proxy.url
+    );
+    let mut process = tool.following(&run).await;
+    let metrics =
+        reqwest::get(format!("http://{host}:9090/metrics")).await.unwrap().text().await.unwrap();
+    for line in
+        [r#"copied_items{table="orders"} 30"#, r#"phase{phase="Following"} 1"#, "lag_seconds{"]
+    {
+        assert!(metrics.contains(&format!("stator_migration_{line}")), "{metrics}");
+    }
+    let mut interrupted = tool.start("migrate cutover --quiet-period 1h");
+    tool.until(&mut process, |status| status["phase"] == "WaitingForQuiet").await;
+    interrupted.kill().await.unwrap();
+    tool.until(&mut process, |status| status["phase"] == "Following").await;
+    spoil_copy(&api).await;
+    tool.exits(1, "migrate cutover --quiet-period 0s", "3 items differ").await;
+    process.kill().await.unwrap();
+
+    proxy.refuse(Some(("UpdateTable", "AccessDeniedException")));
+    tool.exits(1, "migrate cutover --quiet-period 0s --repair", "refuses UpdateTable").await;
+    proxy.refuse(None);
+    tool.exits(0, "migrate cutover", "Writers may go on").await;
+    assert_eq!(api.items("copy").await, api.items("orders").await);
+    assert_eq!(api.active("copy").await["StreamSpecification"]["StreamViewType"], "OLD_IMAGE");
+    tool.exits(0, &run, "Cut over").await;
+}
+
+#[tokio::test]
+async fn expiry_at_the_source_does_not_fail_a_cutover() {
+    let Setup { database: _database, api, tool, sides } = setup(stream("NEW_IMAGE"), 0).await;
+    api.enable_ttl("orders").await;
+    for number in 0..300 {
+        let mut item = key(number);
+        item["expires"] =
+            json!({"N": (UNIX_EPOCH.elapsed().unwrap().as_secs() + number).to_string()});
+        api.call("PutItem", "orders", json!({"Item": item})).await;
+    }
+    let mut process = tool.following(&format!("migrate run {sides} orders=copy")).await;
+    let before = api.items("copy").await.len();
+    tool.exits(0, "migrate cutover --quiet-period 8s", "Writers may go on").await;
+    assert!(process.wait().await.unwrap().success());
+    assert!(api.items("orders").await.len() + 4 < before);
+}
+
+#[tokio::test]
+async fn an_export_is_copied_without_a_scan() {
+    let mut moto = Moto::start(&client_programs()).await;
+    let (store, Setup { database, api, tool, .. }) =
+        (moto.new_key().await.1, setup(json!({}), 3000).await);
+    database.declare(&store, "").await;
+    database.enable_recovery().await;
+    let profile =
+        store.credentials.iter().map(|(name, value)| format!("{}={value}\n", name.to_lowercase()));
+    fs::write(tool.path("credentials"), format!("[bucket]\n{}", profile.collect::<String>()))
+        .unwrap();
+    let proxy = Proxy::start(&api).await;
+    proxy.refuse(Some(("Scan", "AccessDeniedException")));
+    let run = format!(
+        "migrate run --from {} --to {} orders=copy --enable-stream --export s3://archive/exports --export-profile bucket --export-endpoint-url {}",
+        proxy.url, api.url, store.endpoint
+    );
+    let mut process = tool.start(&run);
+    tool.until(&mut process, |_| tool.state("forward/0/export.json").is_object()).await;
+    process.kill().await.unwrap();
+    api.call("DeleteItem", "orders", json!({"Key": key(1)})).await;
+    let mut process = tool.start(&run);
+    tool.until(&mut process, |status| status["tables"][0]["appliedChanges"] == 1).await;
+    assert_eq!(api.items("copy").await, api.items("orders").await);
+    assert_eq!(
+        api.succeed("ListExports", &json!({})).await["ExportSummaries"].as_array().unwrap().len(),
+        1
+    );
+    let backups = api.call("DescribeContinuousBackups", "copy", json!({})).await;
+    assert_eq!(
+        backups["ContinuousBackupsDescription"]["PointInTimeRecoveryDescription"]["PointInTimeRecoveryStatus"],
+        "ENABLED"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_plan_changes_nothing_and_names_missing_rights() {
+    let (cluster, tool) = (Cluster::start(3).await, Tool::new());
+    let api = Api::new(format!("http://{}", cluster.address(0)));
+    api.create("Orders", stream("KEYS_ONLY")).await;
+    api.enable_ttl("Orders").await;
+    let plan = format!("migrate plan --from {0} --to {0} Orders=Copy", api.url);
+    println!("{}", tool.exits(0, &plan, "its stream has no new images").await);
+    assert_eq!(api.succeed("ListTables", &json!({})).await["TableNames"], json!(["Orders"]));
+    let mut site = Site::in_memory();
+    site.add_argument(format!(
+        "--manifests={}",
+        tool.path("stator-migration/tables.yaml").display()
+    ));
+    let node = site.start().await;
+    assert_eq!(Api::new(node.endpoint()).ttl("Copy").await, "expires");
+
+    let denied =
+        ["BatchGetItem", "BatchWriteItem", "GetRecords", "Scan", "UpdateTable", "UpdateTimeToLive"]
+            .map(|it| format!("dynamodb:{it}"));
+    let policy = json!({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "NotAction": denied, "Resource": "*"}]});
+    fs::write(tool.path("policy"), policy.to_string()).unwrap();
+    cluster
+        .admin(
+            0,
+            &format!("access-key set {} --policy {}", ACCESS_KEY.0, tool.path("policy").display()),
+        )
+        .await;
+    let printed = tool.exits(1, &plan, "missing right").await;
+    let named = printed
+        .lines()
+        .filter_map(|line| line.strip_prefix("Orders: missing right: ")?.split(' ').next());
+    assert_eq!(named.collect::<Vec<_>>(), denied);
+}

@@ -1,0 +1,54 @@
+//! Local files into and out of a table.
+
+use std::fs;
+
+use serde_json::json;
+use stator_e2e::site::Site;
+
+use super::api::Api;
+use super::tool::Tool;
+use super::{Setup, setup};
+use crate::clients::repository;
+
+#[tokio::test]
+async fn a_dump_loads_as_the_same_items_and_bad_rows_are_named() {
+    let Setup { database: _database, api, tool, .. } = setup(json!({}), 120).await;
+    let at = format!("--endpoint-url {}", api.url);
+    api.create("copy", json!({})).await;
+    tool.exits(0, &format!("{at} dump orders all.json"), "120 items").await;
+    tool.exits(1, &format!("{at} dump odrers all.json"), "ResourceNotFoundException").await;
+    tool.exits(0, &format!("{at} load copy all.json"), "120 items").await;
+    assert_eq!(api.items("copy").await, api.items("orders").await);
+
+    fs::write(tool.path("rows.csv"), "\u{feff}pk;sk;note\r\nnew;1;=1+1\r\nnew;two;x\r\n").unwrap();
+    let printed = tool.exits(1, &format!("{at} load copy rows.csv"), "rows.csv:3: ").await;
+    assert!(printed.contains("1 items loaded into copy, 1 rows refused"), "{printed}");
+    tool.exits(0, &format!("{at} dump copy rows.csv"), "121 items").await;
+    assert!(fs::read_to_string(tool.path("rows.csv")).unwrap().contains("'=1+1"));
+}
+
+#[tokio::test]
+async fn a_node_takes_what_convert_writes() {
+    let tool = Tool::new();
+    for sample in ["workbench.json", "sam.yaml"] {
+        fs::copy(
+            repository().join("node/convert/tests/it/samples").join(sample),
+            tool.path(sample),
+        )
+        .unwrap();
+    }
+    tool.exits(1, "convert sam.yaml", "sam.yaml:").await;
+    let line = "convert workbench.json sam.yaml --items items -p AWS::StackName=shop -p Ship=http://127.0.0.1:1/";
+    let printed = tool.exits(0, line, "stator load Forum items/Forum.json").await;
+    fs::write(tool.path("all.yaml"), printed.split("sam.yaml:").next().unwrap()).unwrap();
+    let mut site = Site::in_memory();
+    site.add_argument(format!("--manifests={}", tool.path("all.yaml").display()));
+    let node = site.start().await;
+    assert_eq!(Api::new(node.endpoint()).ttl("shop-dev-orders").await, "expires");
+    tool.exits(
+        0,
+        &format!("--endpoint-url {} load Forum items/Forum.json", node.endpoint()),
+        "2 items",
+    )
+    .await;
+}
