@@ -84,6 +84,7 @@ fuzz: ## Fuzz readers of foreign bytes, guided by coverage, each for MINUTES=5
 bench: ## Measure the optimised node against bare programs and write docs/reference/BENCHMARKS.md
 	@$(STAGE) build .ci/optimize
 	@$(STAGE) peer .ci/dynoxide
+	@$(STAGE) cli cargo build --release --locked -p stator-cli
 	@$(STAGE) bench cargo run --release --locked --quiet -p stator-bench -- run \
 	  --node target/optimized/stator-node --page docs/reference/BENCHMARKS.md
 

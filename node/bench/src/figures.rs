@@ -9,6 +9,7 @@ pub mod insights;
 pub mod lag;
 pub mod listeners;
 pub mod memory;
+pub mod migration;
 pub mod overload;
 pub mod partitions;
 pub mod peer;
@@ -62,6 +63,7 @@ pub const FIGURES: &[Figure] = &[
     sidecar::IDLE,
     hot_item::FIGURE,
     insights::FIGURE,
+    migration::FIGURE,
     memory::FIGURE,
     scan::FIGURE,
     start::FIGURE,
