@@ -18,7 +18,7 @@ use crate::table::Table;
 use crate::values::{SdkItem, from_json, from_table, to_sdk};
 use crate::{Millis, now};
 
-const PAGE_ITEMS: u32 = 1000;
+const PAGE_ITEMS: f64 = 1000.0;
 const SAVE_EVERY: Millis = 500;
 
 /// How hard all tables together are read.
@@ -43,9 +43,11 @@ impl Limits {
         })
     }
 
-    /// Under a low cap pages are small, so that no second has much more than its share.
-    fn page_items(&self) -> i32 {
-        (self.read_units / u32::from(self.parallel)).clamp(4, PAGE_ITEMS).cast_signed()
+    /// The limit for a page that takes about the units of one segment for a second, if so many items have taken so many units.
+    #[expect(clippy::cast_possible_truncation, reason = "it is clamped")]
+    fn page_items(&self, items: i32, units: f64) -> i32 {
+        let share = (f64::from(self.read_units) / f64::from(self.parallel)).max(2.0);
+        (share * f64::from(items) / units.max(1.0)).clamp(1.0, PAGE_ITEMS) as i32
     }
 }
 
@@ -119,11 +121,10 @@ impl<V: Visitor> Scan<V> {
     async fn read(self: Arc<Self>, index: u16, total: u16, mut at: Segment) -> Result {
         let Table { side, name, .. } = self.visitor.table();
         let request = side.tables.scan().table_name(name).consistent_read(true);
-        let request = request
-            .segment(index.into())
-            .total_segments(total.into())
-            .limit(self.limits.page_items());
-        let request = request.return_consumed_capacity(ReturnConsumedCapacity::Total);
+        let request = request.segment(index.into()).total_segments(total.into());
+        let mut request = request
+            .return_consumed_capacity(ReturnConsumedCapacity::Total)
+            .limit(self.limits.page_items(1, 1.0));
         loop {
             let start = match &at {
                 Segment::New => None,
@@ -137,6 +138,7 @@ impl<V: Visitor> Scan<V> {
                 .call("Scan", || request.clone().set_exclusive_start_key(start.clone()).send())
                 .await?;
             let units = page.consumed_capacity.and_then(|it| it.capacity_units).unwrap_or_default();
+            request = request.limit(self.limits.page_items(page.count.max(1), units));
             let sum = self.visitor.visit(page.items.unwrap_or_default(), units).await?;
             at = match page.last_evaluated_key.filter(|key| !key.is_empty()) {
                 Some(key) => Segment::After(dynamodb_json(&from_table(key)?)),
@@ -158,5 +160,16 @@ impl<V: Visitor> Scan<V> {
         }
         self.visitor.report(&checkpoint.sum);
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pages_grow_for_small_items_and_shrink_for_large_ones() {
+        let limits = Limits::new(80, 8);
+        assert_eq!([1.0, 10.0, 1000.0].map(|units| limits.page_items(10, units)), [100, 10, 1]);
     }
 }

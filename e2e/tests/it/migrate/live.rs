@@ -77,7 +77,7 @@ async fn kill_often(
     phases: &mut BTreeSet<String>,
 ) -> Child {
     for kill in 0..kills() {
-        let units = if kill < kills() / 2 { 20 } else { 1000 };
+        let units = if kill < kills() / 2 { 4 } else { 1000 };
         let mut process = tool.start(&format!("{run} --parallel 2 --read-units {units}"));
         let first = tool.until(&mut process, |status| status["tables"][0].is_object()).await;
         if let Some(cluster) = source.filter(|_| kill % 4 == 0) {

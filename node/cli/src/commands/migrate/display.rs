@@ -15,9 +15,11 @@ pub(super) async fn with_bar<T>(status: impl Fn() -> Status, work: impl Future<O
         let (progress, mut phase) = (Progress::new(), Phase::Preparing);
         loop {
             let status = status();
-            match std::mem::replace(&mut phase, status.phase) == status.phase {
-                true => progress.update(&line(&status)),
-                false => progress.show(&line(&status)),
+            // A process that has ended has no status.
+            if std::mem::replace(&mut phase, status.phase) == phase || phase == Phase::Preparing {
+                progress.update(&line(&status));
+            } else {
+                progress.show(&line(&status));
             }
             tokio::time::sleep(TICK).await;
         }
