@@ -96,7 +96,7 @@ impl Migration {
         until(&self.status, |status| status.tables.iter().all(|it| it.phase == Phase::Following))
             .await;
         self.enter(Some(Phase::WaitingForQuiet));
-        self.applied_after(DELAY).await;
+        self.drain().await;
         let before = self.status.borrow().tables.clone();
         let written = |status: &Status| {
             let changed = status
@@ -113,7 +113,7 @@ impl Migration {
                 prepare::check_target(&pair.target, stage).await?;
             }
             // A client may have written an item after it was compared.
-            self.applied_after(DELAY).await;
+            self.drain().await;
             Ok(next)
         };
         let proof = tokio::select! {
@@ -122,6 +122,12 @@ impl Migration {
         };
         let tables = written(&self.status.borrow());
         proof.filter(|_| tables.is_empty()).unwrap_or(Err(Error::NotQuiet(tables)))
+    }
+
+    /// Waits for all writes so far. Each shard has to look empty twice, since empty pages may come before a record.
+    async fn drain(&self) {
+        self.applied_after(DELAY).await;
+        self.applied_after(1).await;
     }
 
     /// Waits until the target has all changes up to so long from now.

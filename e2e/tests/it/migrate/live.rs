@@ -77,16 +77,21 @@ async fn kill_often(
     phases: &mut BTreeSet<String>,
 ) -> Child {
     for kill in 0..kills() {
-        let units = if kill < kills() / 2 { 4 } else { 1000 };
+        let is_slow = kill < kills() / 2;
+        let units = if is_slow { 2 } else { 1000 };
         let mut process = tool.start(&format!("{run} --parallel 2 --read-units {units}"));
         let first = tool.until(&mut process, |status| status["tables"][0].is_object()).await;
-        if let Some(cluster) = source.filter(|_| kill % 4 == 0) {
-            cluster.begin_split(TABLES[usize::from(kill % 8 == 4)]).await;
+        if let Some(cluster) = source.filter(|_| kill % 4 == 1) {
+            cluster.begin_split(TABLES[usize::from(kill % 8 == 5)]).await;
         }
-        let figure =
-            if kill < kills() / 2 || kill % 2 == 0 { "/spooled/offset" } else { "/appliedChanges" };
-        let last =
-            tool.until(&mut process, |status| sum(status, figure) > sum(&first, figure)).await;
+        let has_progressed = |status: &Value| {
+            let grew = |figure| sum(status, figure) > sum(&first, figure);
+            match status["phase"] == "Copying" {
+                true => is_slow && grew("/copiedItems"),
+                false => grew(if kill % 2 == 0 { "/spooled/offset" } else { "/appliedChanges" }),
+            }
+        };
+        let last = tool.until(&mut process, has_progressed).await;
         process.kill().await.unwrap();
         phases.insert(last["phase"].as_str().unwrap().to_owned());
     }

@@ -60,10 +60,9 @@ impl Proxy {
         *self.refusal.lock().unwrap() = refusal;
     }
 
+    /// At the first chance, and then now and then.
     fn shows(&self, habit: &'static str, one_in: u64) -> bool {
-        let shows = self.random.lock().unwrap().one_in(one_in);
-        self.shown.lock().unwrap().extend(shows.then_some(habit));
-        shows
+        self.shown.lock().unwrap().insert(habit) || self.random.lock().unwrap().one_in(one_in)
     }
 
     async fn answer(&self, operation: &str, mut request: Value) -> (StatusCode, Value) {
