@@ -49,6 +49,9 @@ pub enum Error {
     /// The other side does not speak HTTP as it must.
     #[error("not an HTTP reply: {0}")]
     Http(&'static str),
+    /// Items that were written are not there.
+    #[error("{0} lacks items")]
+    MissingItems(&'static str),
     /// A reply is not the right one. A fast wrong answer is not measured.
     #[error("wrong reply to {operation}: status {status}, {why}: {body}")]
     WrongReply {

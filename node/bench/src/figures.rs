@@ -4,6 +4,7 @@ pub mod archive;
 pub mod archive_bill;
 pub mod backfill;
 pub mod cores;
+pub mod headline;
 pub mod hot_item;
 pub mod insights;
 pub mod lag;
@@ -35,6 +36,7 @@ use crate::figure::Figure;
 
 /// All figures. The last two take half of the time.
 pub const FIGURES: &[Figure] = &[
+    headline::FIGURE,
     rates::FIGURE,
     peer::FIGURE,
     read_cpu::FIGURE,

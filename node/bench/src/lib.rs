@@ -34,6 +34,7 @@ pub mod item;
 pub mod line;
 pub mod load;
 pub mod machine;
+pub mod postgres;
 pub mod proc;
 pub mod process;
 pub mod report;

@@ -94,15 +94,7 @@ impl Fleet {
     /// # Errors
     /// If a connection fails or a reply is wrong; the others then stop.
     pub fn closed(&mut self, until: Until, work: &impl Work) -> Result<Outcome> {
-        let first = self.next();
-        let end = match until {
-            Until::Requests(count) => first.saturating_add(count),
-            Until::Elapsed(_) => u64::MAX,
-        };
-        self.run(work, |start, number| {
-            let over = matches!(until, Until::Elapsed(limit) if clock::now() >= start + limit);
-            (number < end && !over).then(clock::now)
-        })
+        self.run(work, Pace::Closed(until))
     }
 
     /// The same for `length`, by one thread that goes round the connections. With hundreds of threads the client would be what
@@ -139,53 +131,110 @@ impl Fleet {
     /// # Errors
     /// If a connection fails or a reply is wrong; the others then stop.
     pub fn scheduled(&mut self, rate: f64, length: Duration, work: &impl Work) -> Result<Outcome> {
-        let first = self.next();
-        self.run(work, |start, number| {
-            let due = Duration::from_secs_f64((number - first) as f64 / rate);
-            (due < length).then(|| start + due)
-        })
+        self.run(work, Pace::Scheduled { rate, length })
     }
 
-    /// `due` says when the request with a number is due, given when all began; `None` ends a connection.
-    fn run(
-        &mut self,
-        work: &impl Work,
-        due: impl Fn(Instant, u64) -> Option<Instant> + Sync,
-    ) -> Result<Outcome> {
-        let (address, next) = (self.address, &self.next);
-        let ready = Barrier::new(self.connections.len() + 1);
-        // The moment at which the first connection begins; all count from it.
-        let origin = OnceLock::new();
-        let (ready, due, origin) = (&ready, &due, &origin);
-        let results = std::thread::scope(|scope| {
-            let drive = |connection| {
-                scope.spawn(move || {
-                    // Before the clock starts: allocating all histograms takes milliseconds.
-                    let mut driver = Driver::new(address, connection, next);
-                    ready.wait();
-                    let result = driver.drive(*origin.get_or_init(clock::now), work, due);
-                    if result.is_err() {
-                        // The others must not go on for a measurement that is lost.
-                        next.store(u64::MAX / 2, Ordering::Relaxed);
-                    }
-                    result.map(|()| driver.latency)
-                })
-            };
-            let threads: Vec<_> = self.connections.iter_mut().map(drive).collect();
-            ready.wait();
-            let join = |thread: std::thread::ScopedJoinHandle<'_, _>| {
-                thread.join().expect("a driver does not panic")
-            };
-            threads.into_iter().map(join).collect::<Vec<Result<_>>>()
+    fn run(&mut self, work: &impl Work, pace: Pace) -> Result<Outcome> {
+        let callers = self.connections.iter_mut().map(|connection| {
+            let (mut requests, mut scratch) = (Requests::to(self.address), Vec::new());
+            move |number, due| {
+                let request = work.request(number, &mut requests);
+                clock::wait_until(due);
+                let (reply, answered) = (connection.call(request)?, clock::now());
+                work.check(number, &reply, &mut scratch).map(|()| answered)
+            }
         });
-        let start = *origin.get_or_init(clock::now);
-        let elapsed = clock::now().saturating_duration_since(start);
-        let mut latency = histogram();
-        for result in results {
-            let part = result?;
-            latency.add(part).expect("all histograms have the same bounds");
+        drive(callers, &self.next, pace)
+    }
+}
+
+/// When requests are sent.
+#[derive(Clone, Copy, Debug)]
+pub enum Pace {
+    /// A closed loop.
+    Closed(Until),
+    /// An open loop.
+    Scheduled {
+        /// Requests a second.
+        rate: f64,
+        /// For so long.
+        length: Duration,
+    },
+}
+
+impl Pace {
+    /// When a request is due that has so many before it; `None` at the end.
+    fn due(self, start: Instant, before: u64) -> Option<Instant> {
+        match self {
+            Self::Closed(Until::Requests(count)) => (before < count).then(clock::now),
+            Self::Closed(Until::Elapsed(limit)) => {
+                Some(clock::now()).filter(|now| *now < start + limit)
+            }
+            Self::Scheduled { rate, length } => {
+                let due = Duration::from_secs_f64(before as f64 / rate);
+                (due < length).then(|| start + due)
+            }
         }
-        Ok(Outcome { requests: latency.len(), elapsed, latency })
+    }
+}
+
+/// Gives each caller a thread. It gets the number of a request and when that is due, and returns when it was answered.
+///
+/// # Errors
+/// The first of a caller.
+pub fn drive(
+    callers: impl ExactSizeIterator<Item = impl FnMut(u64, Instant) -> Result<Instant> + Send>,
+    next: &AtomicU64,
+    pace: Pace,
+) -> Result<Outcome> {
+    let (first, ready) = (next.load(Ordering::Relaxed), &Barrier::new(callers.len()));
+    // The moment at which the first caller begins; all count from it.
+    let origin = OnceLock::new();
+    let start = || *origin.get_or_init(clock::now);
+    let results = std::thread::scope(|scope| {
+        let spawn = |caller| {
+            scope.spawn(move || {
+                // Before the clock starts: allocating all histograms takes milliseconds.
+                let mut latency = histogram();
+                ready.wait();
+                let result = drive_one(
+                    caller,
+                    next,
+                    |number| pace.due(start(), number - first),
+                    &mut latency,
+                );
+                // The others must not go on for a measurement that is lost.
+                result
+                    .map(|()| latency)
+                    .inspect_err(|_| next.store(u64::MAX / 2, Ordering::Relaxed))
+            })
+        };
+        let threads: Vec<_> = callers.map(spawn).collect();
+        threads
+            .into_iter()
+            .map(|thread| thread.join().expect("a caller does not panic"))
+            .collect::<Vec<_>>()
+    });
+    let (elapsed, mut latency) = (clock::now().saturating_duration_since(start()), histogram());
+    for part in results {
+        latency.add(part?).expect("all histograms have the same bounds");
+    }
+    Ok(Outcome { requests: latency.len(), elapsed, latency })
+}
+
+fn drive_one(
+    mut call: impl FnMut(u64, Instant) -> Result<Instant>,
+    next: &AtomicU64,
+    due: impl Fn(u64) -> Option<Instant>,
+    latency: &mut Histogram<u64>,
+) -> Result<()> {
+    loop {
+        let number = next.load(Ordering::Relaxed);
+        let Some(moment) = due(number) else { return Ok(()) };
+        // Drawn only if it is used: numbers have no holes.
+        if next.compare_exchange(number, number + 1, Ordering::Relaxed, Ordering::Relaxed).is_ok() {
+            record(latency, call(number, moment)?.saturating_duration_since(moment));
+        }
     }
 }
 
@@ -196,43 +245,4 @@ pub fn histogram() -> Histogram<u64> {
 
 fn record(latency: &mut Histogram<u64>, took: Duration) {
     latency.saturating_record(u64::try_from(took.as_nanos()).unwrap_or(LONGEST_NANOS).max(1));
-}
-
-/// One connection at work.
-struct Driver<'a> {
-    connection: &'a mut Connection,
-    requests: Requests,
-    next: &'a AtomicU64,
-    latency: Histogram<u64>,
-}
-
-impl<'a> Driver<'a> {
-    fn new(address: SocketAddr, connection: &'a mut Connection, next: &'a AtomicU64) -> Self {
-        Self { connection, requests: Requests::to(address), next, latency: histogram() }
-    }
-
-    fn drive(
-        &mut self,
-        start: Instant,
-        work: &impl Work,
-        due: impl Fn(Instant, u64) -> Option<Instant>,
-    ) -> Result<()> {
-        let mut scratch = Vec::new();
-        loop {
-            let number = self.next.load(Ordering::Relaxed);
-            let Some(moment) = due(start, number) else { return Ok(()) };
-            // Drawn only if it is used: numbers have no holes.
-            if self.next.compare_exchange(number, number + 1, Ordering::Relaxed, Ordering::Relaxed)
-                != Ok(number)
-            {
-                continue;
-            }
-            let request = work.request(number, &mut self.requests);
-            clock::wait_until(moment);
-            let reply = self.connection.call(request)?;
-            let took = clock::now().saturating_duration_since(moment);
-            work.check(number, &reply, &mut scratch)?;
-            record(&mut self.latency, took);
-        }
-    }
 }

@@ -141,7 +141,7 @@ const VOID: &str = "\n## Not shown\n\n\
     `stator-bench run NAME` measures one again.\n\n";
 
 const INTRODUCTION: &str = "# Benchmarks\n\n\
-    `make bench` writes this page, and every sample to `target/bench/results.json`. After the first, most figures are ratios to what this machine can do \
+    `make bench` writes this page, and every sample to `target/bench/results.json`. Most figures are ratios to what this machine can do \
     at all, measured in turns: a bare program does only what cannot be avoided, on the same core. The node is built as for images, and driven \
     over its socket, every reply checked; one core for the server and one for the client, unless the method says otherwise. Behind a \
     result is its 95 % interval. Times by the wall clock are shown only of a machine that nothing else used.\n\n";

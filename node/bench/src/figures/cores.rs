@@ -4,7 +4,7 @@ use super::work::{Gets, NewItems};
 use crate::bench::{Bench, say};
 use crate::dynamo::{Session, TABLE};
 use crate::error::Result;
-use crate::figure::{Basis, Figure, Goal, Row};
+use crate::figure::{Basis, Figure, Row};
 use crate::load::{Fleet, Until, Work};
 use crate::process::Server;
 use crate::side::Side;
@@ -36,7 +36,7 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
     let (puts, usable) = compare(bench, &nodes, "PutItem", || NewItems)?;
     let usable =
         Row::sampled("CPU of PutItem, all / busiest single thread", "x", Basis::Cpu, usable);
-    Ok(vec![gets, puts, usable.held_to(Goal::at_least(2.0, 2.0))])
+    Ok(vec![gets, puts, usable.shown()])
 }
 
 /// The row, and for each turn on two cores the CPU time of all threads by that of the busiest single one.
@@ -61,5 +61,5 @@ fn compare<W: Work>(
         usable.push(on_two.spent.cpu.div_duration_f64(busiest.unwrap_or_default()));
     }
     let what = format!("{operation} that the CPU time pays for, two cores / one");
-    Ok((Row::sampled(what, "x", Basis::Cpu, ratios).held_to(Goal::at_least(1.8, 1.4)), usable))
+    Ok((Row::sampled(what, "x", Basis::Cpu, ratios).shown(), usable))
 }

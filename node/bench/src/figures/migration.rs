@@ -124,6 +124,6 @@ fn copy(bench: &Bench, from: SocketAddr, to: SocketAddr, items: u64) -> Result<(
     process.kill().and_then(|()| process.wait()).map_err(io("stop stator"))?;
     match pass(&mut Session::open(to)?, Requests::scan)? == items {
         true => Ok((seconds?, peak as f64)),
-        false => Err(Error::Http("the copy lacks items")),
+        false => Err(Error::MissingItems("the copy")),
     }
 }

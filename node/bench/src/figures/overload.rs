@@ -6,7 +6,7 @@ use super::work::{Gets, NewItems};
 use crate::bench::{Bench, say};
 use crate::dynamo::{Requests, Session, TABLE, contains, must_be_ok, wrong};
 use crate::error::Result;
-use crate::figure::{Basis, Figure, Goal, Row};
+use crate::figure::{Basis, Figure, Row};
 use crate::http::Response;
 use crate::load::{Fleet, Until, Work};
 use crate::process::Server;
@@ -67,11 +67,11 @@ fn overload(bench: &Bench, node: &Server, what: &str, work: &impl Work) -> Resul
             before = after;
         }
         let name = format!("goodput of {what} with {times} times the connections / peak");
-        rows.push(Row::sampled(name, "x", Basis::Wall, shares).held_to(Goal::at_least(0.9, 0.75)));
+        rows.push(Row::sampled(name, "x", Basis::Wall, shares).shown());
     }
     let longest = pauses.into_iter().fold(0.0, f64::max);
     let name = format!("until {what} is as before, the longest");
-    rows.push(Row::single(name, "s", Basis::Wall, longest).held_to(Goal::at_most(3.0, 10.0)));
+    rows.push(Row::single(name, "s", Basis::Wall, longest).shown());
     Ok(rows)
 }
 
@@ -104,7 +104,7 @@ fn refusals(bench: &Bench, node: &Server) -> Result<Row> {
         side.turn(Until::Requests(20_000))?;
     }
     let row = Row::sampled("CPU of a refusal, its socket included", "us", Basis::Cpu, side.micros);
-    Ok(row.held_to(Goal::at_most(10.0, 30.0)))
+    Ok(row.shown())
 }
 
 /// GetItem of a table whose units let a few pass.

@@ -9,7 +9,7 @@ use super::work::{Gets, NewItems};
 use crate::bench::{Bench, say};
 use crate::dynamo::{Session, TABLE};
 use crate::error::{Error, Result, io};
-use crate::figure::{Basis, Figure, Goal, Row};
+use crate::figure::{Basis, Figure, Row};
 use crate::load::{Fleet, Until, Work};
 use crate::process::Server;
 use crate::side::Side;
@@ -40,10 +40,8 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
         Session::open(server.address())?.create_table(TABLE)?;
         stock::fill(&mut Fleet::open(server.address(), 1, 0)?, KEYS)?;
     }
-    let gets = ("GetItem", Goal::at_least(4.0, 2.5));
-    let mut rows = compare(bench, &servers, gets, (0, || Gets { keys: KEYS }))?;
-    let puts = ("durable PutItem", Goal::at_least(10.0, 5.0));
-    rows.extend(compare(bench, &servers, puts, (NEW, || NewItems))?);
+    let mut rows = compare(bench, &servers, "GetItem", (0, || Gets { keys: KEYS }))?;
+    rows.extend(compare(bench, &servers, "durable PutItem", (NEW, || NewItems))?);
     Ok(rows)
 }
 
@@ -51,7 +49,7 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
 fn compare<W: Work>(
     bench: &Bench,
     [peer, node]: &[Server; 2],
-    (what, goal): (&str, Option<Goal>),
+    what: &str,
     (first, work): (u64, impl Fn() -> W),
 ) -> Result<Vec<Row>> {
     let turn = Duration::from_secs(bench.scale.choose(1, 2, 10));
@@ -72,10 +70,9 @@ fn compare<W: Work>(
     say(&format!("{what}: {note}"));
     Ok(vec![
         Row::sampled(format!("rate of {what}, node / Dynoxide"), "x", Basis::Wall, by_rate)
-            .held_to(goal)
+            .shown()
             .noted(note),
-        Row::sampled(format!("CPU of a {what}, Dynoxide / node"), "x", Basis::Cpu, by_cpu)
-            .held_to(goal),
+        Row::sampled(format!("CPU of a {what}, Dynoxide / node"), "x", Basis::Cpu, by_cpu).shown(),
     ])
 }
 

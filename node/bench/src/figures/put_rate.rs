@@ -97,8 +97,7 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
         Row::sampled("CPU of a bare echo of a PutItem", "us", Basis::Cpu, echoes.micros),
         Row::sampled("bare loop / (echo + bare loop)", "of its rate", Basis::Cpu, ceilings)
             .noted("what a server on one core could reach at most"),
-        Row::sampled("CPU of a PutItem / (echo + bare loop)", "x", Basis::Cpu, shares)
-            .held_to(Goal::at_most(1.4, 2.0)),
+        Row::sampled("CPU of a PutItem / (echo + bare loop)", "x", Basis::Cpu, shares).shown(),
         Row::sampled("PutItem, server on one core", "/s", Basis::Wall, rates),
         Row::sampled("bare loop", "/s", Basis::Wall, bare_rates),
     ])

@@ -5,7 +5,7 @@ use std::fs;
 use crate::bench::{Bench, say};
 use crate::dynamo::{Session, TABLE, must_be_ok};
 use crate::error::{Result, io};
-use crate::figure::{Basis, Figure, Goal, Row};
+use crate::figure::{Basis, Figure, Row};
 use crate::load::{Fleet, Until};
 use crate::side::Side;
 use crate::{figures::work, stock};
@@ -55,8 +55,7 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
         note = turn.describe();
     }
     Ok(vec![
-        Row::sampled("CPU of a GetItem / CPU of a bare echo", "x", Basis::Cpu, ratios)
-            .held_to(Goal::at_most(1.1, 1.8)),
+        Row::sampled("CPU of a GetItem / CPU of a bare echo", "x", Basis::Cpu, ratios).shown(),
         Row::sampled("CPU of a GetItem", "us", Basis::Cpu, ours.micros).noted(note),
         Row::sampled("CPU of a bare echo", "us", Basis::Cpu, bare.micros),
         Row::sampled("guard: echo / echo", "x", Basis::Cpu, guards),

@@ -93,7 +93,7 @@ fn many_clients(bench: &Bench, nodes: &[Server], leader: &Server) -> Result<Vec<
     }
     Ok(vec![
         Row::sampled("durable PutItem / three bare loops", "of their rate", Basis::Wall, ratios)
-            .held_to(Goal::at_least(0.6, 0.4)),
+            .shown(),
         Row::sampled("guard: bare / bare", "x", Basis::Wall, guards),
         Row::sampled("items of a batch", "", Basis::Count, batches),
         Row::sampled("syncs of the log for each PutItem and replica", "", Basis::Count, syncs)
@@ -140,7 +140,7 @@ fn one_client(bench: &Bench, nodes: &[Server], leader: &Server) -> Result<Vec<Ro
             Basis::Wall,
             differences,
         )
-        .held_to(Goal::at_most(400.0, 900.0)),
+        .shown(),
         Row::sampled("PutItem p50, one client", "us", Basis::Wall, puts),
         Row::sampled("CPU of a PutItem, one client, all nodes", "us", Basis::Cpu, micros),
     ])

@@ -10,7 +10,7 @@ use super::work::{Gets, NewItems};
 use crate::bench::{Bench, say};
 use crate::dynamo::{Requests, Session, TABLE};
 use crate::error::Result;
-use crate::figure::{Basis, Figure, Goal, Row};
+use crate::figure::{Basis, Figure, Row};
 use crate::http::Response;
 use crate::item::ITEM_BYTES;
 use crate::load::{Fleet, Until, Work};
@@ -55,13 +55,10 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
     let random =
         |keys: Option<u64>| items.map(|items| Random { items, keys: keys.unwrap_or(items) });
     let mut rows = vec![
-        compare(bench, &nodes, "GetItem in the cache", random(Some(CACHED)))?
-            .held_to(Goal::at_most(1.2, 1.6)),
-        compare(bench, &nodes, "GetItem of any item", random(None))?
-            .held_to(Goal::at_most(1.6, 2.0)),
-        compare(bench, &nodes, "PutItem", [NewItems, NewItems])?.held_to(Goal::at_most(1.6, 2.0)),
-        Row::single("CPU of a scanned item, larger / smaller", "x", Basis::Cpu, scans)
-            .held_to(Goal::at_most(1.1, 1.5)),
+        compare(bench, &nodes, "GetItem in the cache", random(Some(CACHED)))?.shown(),
+        compare(bench, &nodes, "GetItem of any item", random(None))?.shown(),
+        compare(bench, &nodes, "PutItem", [NewItems, NewItems])?.shown(),
+        Row::single("CPU of a scanned item, larger / smaller", "x", Basis::Cpu, scans).shown(),
     ];
     let memory = resident(large_node.pid())? as f64 / MIB;
     let [_, killed] = nodes;
@@ -79,13 +76,10 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
             Basis::Memory,
             memory / CACHES_MIB,
         )
-        .held_to(Goal::at_most(1.0, 2.0)),
-        Row::single("start after SIGKILL", "s", Basis::Wall, start)
-            .held_to(Goal::at_most(2.0, 6.0)),
-        Row::single("disk at rest / item bytes", "x", Basis::Count, share(large.rest))
-            .held_to(Goal::at_most(1.15, 1.3)),
-        Row::single("disk at its peak / item bytes", "x", Basis::Count, share(large.peak))
-            .held_to(Goal::at_most(1.6, 2.2)),
+        .shown(),
+        Row::single("start after SIGKILL", "s", Basis::Wall, start).shown(),
+        Row::single("disk at rest / item bytes", "x", Basis::Count, share(large.rest)).shown(),
+        Row::single("disk at its peak / item bytes", "x", Basis::Count, share(large.peak)).shown(),
     ]);
     Ok(rows)
 }

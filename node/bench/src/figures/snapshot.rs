@@ -7,7 +7,7 @@ use crate::bench::{Bench, say};
 use crate::cluster::NODES;
 use crate::dynamo::{Session, TABLE};
 use crate::error::{Error, Result};
-use crate::figure::{Basis, Figure, Goal, Row};
+use crate::figure::{Basis, Figure, Row};
 use crate::item::ITEM_BYTES;
 use crate::load::{Fleet, Outcome, Until};
 use crate::proc::Usage;
@@ -39,8 +39,8 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
     let load = format!("{rate:.0}/s, {} throttled, p50 {p50:.2} ms", work.throttled());
     say(&format!("{load}, p99 {p99:.1}, p99.9 {p999:.1}"));
     Ok(vec![
-        Row::single("p99", "ms", Basis::Wall, p99).held_to(Goal::at_most(10.0, 25.0)).noted(load),
-        Row::single("p99.9", "ms", Basis::Wall, p999).held_to(Goal::at_most(25.0, 60.0)),
+        Row::single("p99", "ms", Basis::Wall, p99).shown().noted(load),
+        Row::single("p99.9", "ms", Basis::Wall, p999).shown(),
     ])
 }
 

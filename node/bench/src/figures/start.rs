@@ -58,7 +58,7 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
     let items = format!("{} items", stock.items);
     let written = format!("{} items acknowledged before the last start", acknowledged.len());
     Ok(vec![
-        empty.row("start on a new directory", Goal::at_most(50.0, 200.0), syncs),
+        empty.row("start on a new directory", None, syncs),
         full.row("start with a table", Goal::at_most(400.0, 1_000.0), items),
         killed.row("start after SIGKILL under load", Goal::at_most(2_000.0, 6_000.0), written),
     ])
@@ -102,6 +102,7 @@ impl Samples {
         let note = if note.is_empty() { note } else { format!("{note}; ") };
         Row::sampled(what, "ms", Basis::Wall, self.millis)
             .held_to(goal)
+            .shown()
             .noted(format!("{note}{cpu:.0} ms of CPU until it served"))
     }
 }

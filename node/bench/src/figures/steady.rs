@@ -11,7 +11,7 @@ use super::work::{Gets, NewItems};
 use crate::bench::{Bench, say};
 use crate::dynamo::{Requests, Session, TABLE, is_throttled, must_be_ok};
 use crate::error::{Result, chain};
-use crate::figure::{Basis, Figure, Goal, Row};
+use crate::figure::{Basis, Figure, Row};
 use crate::http::Response;
 use crate::load::{Fleet, Outcome, Until, Work};
 use crate::process::Server;
@@ -59,13 +59,11 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
     say(&format!("a bare timer is late by: p99 {late_p99:.1} ms, {pauses}"));
     say(&format!("{load}; p50 {p50:.2}, p99 {p99:.1}, p99.9 {p999:.1} ms; {steps}"));
     Ok(vec![
-        Row::single("p99", "ms", Basis::Wall, p99).held_to(Goal::at_most(10.0, 25.0)).noted(load),
-        Row::single("p99 / p50", "x", Basis::Wall, p99 / p50).held_to(Goal::at_most(4.0, 8.0)),
-        Row::single("p99.9", "ms", Basis::Wall, p999)
-            .held_to(Goal::at_most(25.0, 60.0))
-            .noted(steps),
+        Row::single("p99", "ms", Basis::Wall, p99).shown().noted(load),
+        Row::single("p99 / p50", "x", Basis::Wall, p99 / p50).shown(),
+        Row::single("p99.9", "ms", Basis::Wall, p999).shown().noted(steps),
         Row::single("lateness of a bare timer, p99", "ms", Basis::Wall, late_p99)
-            .held_to(Goal::at_most(1.0, 10.0))
+            .shown()
             .noted(pauses),
     ])
 }

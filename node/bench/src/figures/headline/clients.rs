@@ -1,0 +1,115 @@
+//! The same requests for both databases.
+
+use std::net::SocketAddr;
+use std::sync::LazyLock;
+
+use crate::dynamo::{Session, TABLE, must_be_ok};
+use crate::error::{Error, Result};
+use crate::figures::lag::ask;
+use crate::postgres::Wire;
+
+/// Items with one partition key.
+const COLLECTION: u64 = 20;
+const FIELDS: usize = 10;
+const FIELD_BYTES: usize = 100;
+
+/// Fields are random pieces of this, so that making them costs the client nothing.
+static LETTERS: LazyLock<String> =
+    LazyLock::new(|| std::iter::repeat_with(fastrand::lowercase).take(8 << 20).collect());
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Operation {
+    Read,
+    EventualRead,
+    Query,
+    Write,
+}
+
+pub(super) enum Client {
+    Stator(Box<Session>),
+    Postgres { primary: Wire, any: Wire },
+}
+
+/// The members of an object. Each text is between `before` and `after`.
+fn fields(before: &str, after: &str) -> String {
+    let field = |number| {
+        let start = fastrand::usize(..LETTERS.len() - FIELD_BYTES);
+        format!(
+            r#""f{number}":{before}"{}"{after}"#,
+            LETTERS.get(start..start + FIELD_BYTES).unwrap_or_default()
+        )
+    };
+    (0..FIELDS).map(field).collect::<Vec<_>>().join(",")
+}
+
+pub(super) fn create_tables(node: SocketAddr, primary: SocketAddr) -> Result<()> {
+    let (mut session, mut wire) = (Session::open(node)?, Wire::open(primary)?);
+    let table = format!(
+        r#""TableName":"{TABLE}","BillingMode":"PAY_PER_REQUEST",
+        "KeySchema":[{{"AttributeName":"pk","KeyType":"HASH"}},{{"AttributeName":"sk","KeyType":"RANGE"}}],
+        "AttributeDefinitions":[{{"AttributeName":"pk","AttributeType":"S"}},{{"AttributeName":"sk","AttributeType":"N"}}]"#
+    );
+    wire.prepare("", "create table items (pk text, sk integer, item jsonb, primary key (pk, sk))")?;
+    wire.execute("", &[])?;
+    ask(&mut session, "CreateTable", &table)?;
+    session.until_active(TABLE)
+}
+
+impl Client {
+    /// Eventual reads go to `any`.
+    pub(super) fn of_postgres(primary: SocketAddr, any: SocketAddr) -> Result<Self> {
+        let (mut primary, mut any) = (Wire::open(primary)?, Wire::open(any)?);
+        for wire in [&mut primary, &mut any] {
+            wire.prepare("read", "select item from items where pk = $1 and sk = $2")?;
+        }
+        primary.prepare("query", "select item from items where pk = $1 order by sk")?;
+        primary.prepare("write", "insert into items values ($1, $2, $3) on conflict (pk, sk) do update set item = excluded.item")?;
+        Ok(Self::Postgres { primary, any })
+    }
+
+    /// Items are overwritten all the time, so only the size of a reply is checked.
+    pub(super) fn call(&mut self, operation: Operation, item: u64) -> Result<()> {
+        let (pk, sk) = (&*format!("user{}", item / COLLECTION), &*(item % COLLECTION).to_string());
+        let bytes = match self {
+            Self::Stator(session) => call_node(session, operation, pk, sk)?,
+            Self::Postgres { primary, any } => match operation {
+                Operation::Read => primary.execute("read", &[pk, sk])?,
+                Operation::EventualRead => any.execute("read", &[pk, sk])?,
+                Operation::Query => primary.execute("query", &[pk])?,
+                Operation::Write => {
+                    primary.execute("write", &[pk, sk, &format!("{{{}}}", fields("", ""))])?
+                }
+            },
+        };
+        let items = match operation {
+            Operation::Read | Operation::EventualRead => 1,
+            Operation::Query => COLLECTION,
+            Operation::Write => 0,
+        };
+        if (bytes / (FIELDS * FIELD_BYTES)) as u64 >= items {
+            Ok(())
+        } else {
+            Err(Error::MissingItems("a reply"))
+        }
+    }
+}
+
+fn call_node(session: &mut Session, operation: Operation, pk: &str, sk: &str) -> Result<usize> {
+    let key = format!(r#""pk":{{"S":"{pk}"}},"sk":{{"N":"{sk}"}}"#);
+    let (name, members) = match operation {
+        Operation::Read => ("GetItem", format!(r#""ConsistentRead":true,"Key":{{{key}}}"#)),
+        Operation::EventualRead => ("GetItem", format!(r#""Key":{{{key}}}"#)),
+        Operation::Query => (
+            "Query",
+            format!(
+                r#""ConsistentRead":true,"KeyConditionExpression":"pk = :pk","ExpressionAttributeValues":{{":pk":{{"S":"{pk}"}}}}"#
+            ),
+        ),
+        Operation::Write => ("PutItem", format!(r#""Item":{{{key},{}}}"#, fields(r#"{"S":"#, "}"))),
+    };
+    let request = session
+        .requests
+        .make(name, |body| body.extend(format!(r#""TableName":"{TABLE}",{members}"#).as_bytes()));
+    let reply = session.connection.call(request)?;
+    must_be_ok(name, &reply).map(|()| reply.body.len())
+}
