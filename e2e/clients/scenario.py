@@ -773,11 +773,17 @@ def kinesis_destinations(client):
     refused("update", code, text.format("UPDATE"), update, **stream)
 
 
+def contributor_insights(client):
+    """Enables them, and disables them again."""
+    check("all insights", client.list_contributor_insights()["ContributorInsightsSummaries"], [])
+    for action in ["ENABLE", "DISABLE"]:
+        client.update_contributor_insights(TableName="Music", ContributorInsightsAction=action)
+        insights = client.describe_contributor_insights(TableName="Music")
+        check("insights", insights["ContributorInsightsStatus"], f"{action}D")
+
+
 def disabled_features(client):
     """Reads the settings that cannot be enabled, as a controller does."""
-    insights = client.describe_contributor_insights(TableName="Music")
-    check("insights", insights["ContributorInsightsStatus"], "DISABLED")
-    check("all insights", client.list_contributor_insights()["ContributorInsightsSummaries"], [])
     check("global tables", client.list_global_tables()["GlobalTables"], [])
     check("bulk operations", client.list_bulk_operations()["BulkOperationsSummaryList"], [])
     code, text = "GlobalTableNotFoundException", "Global table with name: 'Music' does not exist."
@@ -821,6 +827,7 @@ def main():
     backups(client)
     export_and_import(client)
     resource_policy(client)
+    contributor_insights(client)
     disabled_features(client)
     kinesis_destinations(client)
     deletion(client)
