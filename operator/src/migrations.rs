@@ -110,15 +110,18 @@ impl Migrations {
             )));
         }
         let phase = pod.status.as_ref().and_then(|it| it.phase.as_deref());
-        // With its restart policy, a pod fails only if it is evicted.
-        if !objects::is_current(&pod, &wanted) || phase == Some("Failed") {
+        let is_current = objects::is_current(&pod, &wanted);
+        if is_current && phase == Some("Succeeded") {
+            let log =
+                pods.logs(name, &LogParams { tail_lines: Some(5), ..LogParams::default() }).await?;
+            if let Some(line) = log.lines().find(|line| line.starts_with("Cut ")) {
+                return Ok(Observed::Ended(line.to_owned()));
+            }
+        }
+        // A pod fails only if it is evicted. If the log of one that has succeeded is gone, the next says it again.
+        if !is_current || matches!(phase, Some("Failed" | "Succeeded")) {
             pods.delete(name, &DeleteParams::default()).await?;
             return Ok(starting);
-        }
-        if phase == Some("Succeeded") {
-            return Ok(Observed::Ended(
-                pods.logs(name, &LogParams { tail_lines: Some(1), ..LogParams::default() }).await?,
-            ));
         }
         Ok(report(&pod).await.map_or_else(|| Observed::of_silent(&pod), Observed::Running))
     }

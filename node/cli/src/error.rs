@@ -55,6 +55,10 @@ pub(crate) enum Error {
     NoMigration(PathBuf),
     #[error("the migration in {} has other tables: name none, or another --state", .0.display())]
     OtherTables(PathBuf),
+    #[error(
+        "this migration goes from {from} to {to}: leave out --from and --to, or name another --state"
+    )]
+    OtherSides { from: String, to: String },
     #[error(transparent)]
     Migration(#[from] stator_migrate::Error),
     #[error(transparent)]

@@ -32,7 +32,7 @@ pub(super) enum Observed {
     Pending(String),
     Running(Report),
     Failed(String),
-    /// With its last line, which says where clients may write.
+    /// With the line that says where clients may write.
     Ended(String),
 }
 
@@ -83,7 +83,7 @@ impl Observed {
             Self::Failed(cause) => (Verdict::stalled(Reason::MigrationFailed, cause), of("Failed")),
             Self::Ended(line) => {
                 let phase = if line.starts_with("Cut back") { "CutBack" } else { "CutOver" };
-                (Verdict::ready(Reason::CutOver, line.trim()), of(phase))
+                (Verdict::ready(Reason::CutOver, line), of(phase))
             }
             Self::Running(report) => {
                 let phase = if report.is_reversed && report.phase == "Following" {

@@ -58,6 +58,7 @@ async fn a_full_spool_and_lost_records_stop_it_with_the_cause() {
     assert_eq!(api.items("copy").await, api.items("orders").await);
     tool.exits(1, &run, "another process").await;
     tool.exits(1, "migrate run other", "has other tables").await;
+    tool.exits(1, "migrate cutover --to http://127.0.0.1:1", "this migration goes from").await;
     tool.exits(1, "migrate cutover --back", "no way back").await;
     process.kill().await.unwrap();
 

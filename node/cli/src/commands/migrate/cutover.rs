@@ -41,7 +41,9 @@ pub(super) async fn run(global: &Global, options: Options) -> Result {
         Cutover { id, quiet_seconds: quiet_period.as_secs(), reverse, back, repair, read_units };
     selection.check_tables()?;
     let state = selection.state();
-    state.check_copied(&record(&state)?)?;
+    let before = record(&state)?;
+    selection.check_sides(&before.scope)?;
+    state.check_copied(&before)?;
     let _requested = state.request(&request).await?;
     let record =
         with_bar(|| state.status().unwrap_or_default(), outcome(global, &selection, &request))

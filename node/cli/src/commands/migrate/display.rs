@@ -66,7 +66,7 @@ pub(super) fn time(seconds: u64) -> String {
     }
 }
 
-/// Where clients may write.
+/// Where clients may write. The operator reads the first two words.
 pub(super) fn verdict(record: &Record) -> String {
     let (from, to) = (&record.scope.from.location, &record.scope.to.location);
     match record.stage {

@@ -80,6 +80,17 @@ impl Selection {
         Err(Error::OtherTables(self.state.clone()))
     }
 
+    /// For a command that may leave the work to another process, which has these sides.
+    pub(super) fn check_sides(&self, Scope { from, to, .. }: &Scope) -> Result {
+        let is_other = |given: &Option<String>, saved: &Address| {
+            given.as_ref().is_some_and(|it| *it != saved.location)
+        };
+        if is_other(&self.from, from) || is_other(&self.to, to) {
+            return Err(Error::OtherSides { from: from.location.clone(), to: to.location.clone() });
+        }
+        Ok(())
+    }
+
     pub(super) async fn connect(&self, global: &Global) -> Result<Sides> {
         let saved = self.state().record()?.map(|record| record.scope);
         let from = [&self.from, &self.from_region, &self.from_profile, &self.from_role];
