@@ -8,7 +8,7 @@ use crate::tree::{DEPTH, NODES};
 use crate::validate::Violation;
 
 /// Characters of what the file itself says that are repeated in an error.
-const SHOWN_CHARS: usize = 400;
+const SHOWN_CHARS: usize = 500;
 
 /// A line of a file.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
