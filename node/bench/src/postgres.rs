@@ -19,7 +19,7 @@ use crate::cluster::NODES;
 use crate::error::{Error, Result, io};
 
 /// It refuses to run as root.
-const NOBODY: u32 = 65534;
+const UNPRIVILEGED_USER: u32 = 65534;
 const USER: &str = "bench";
 const START_LIMIT: Duration = Duration::from_secs(60);
 const SETTINGS: [&str; 6] = [
@@ -56,7 +56,8 @@ impl Postgres {
     /// # Errors
     /// If one does not serve.
     pub fn start(bench: &Bench) -> Result<Self> {
-        let (folder, owner) = (bench.fresh("postgres"), geteuid().is_root().then_some(NOBODY));
+        let (folder, owner) =
+            (bench.fresh("postgres"), geteuid().is_root().then_some(UNPRIVILEGED_USER));
         fs::create_dir(&folder)
             .and_then(|()| chown(&folder, owner, None))
             .map_err(io("make a folder for PostgreSQL"))?;
@@ -104,7 +105,7 @@ impl Postgres {
         let mut command = Command::new(self.programs.join(program));
         command.args(arguments).current_dir(&self.folder).env_clear().stdout(log()?).stderr(log()?);
         if geteuid().is_root() {
-            command.uid(NOBODY).gid(NOBODY);
+            command.uid(UNPRIVILEGED_USER).gid(UNPRIVILEGED_USER);
         }
         command.spawn().map_err(io(format!("start {program}")))
     }
