@@ -1,6 +1,6 @@
 # The images of Stator: `docker build --target node .` and `docker build --target operator .`
 #
-# An image has its programs, the libraries that they need, /licenses with an SBOM, and for nodes the public certificate authorities: no
+# An image has its programs, the libraries that they need, /licenses with an SBOM, and the public certificate authorities: no
 # shell, no package manager. The program runs as a user that owns nothing, and writes to the volumes that it is given.
 
 # An image that has the programs already. Without it, they are built below.
