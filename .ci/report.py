@@ -17,6 +17,7 @@ from xml.etree import ElementTree
 
 SLOWEST = 10
 SKIPPED = re.compile(r"^skipped: (.+)$", re.MULTILINE)
+PANIC = re.compile(r"panicked at (.*(?:\n(?!stack backtrace|note: ).+){0,4})")
 
 
 @dataclass(frozen=True)
@@ -30,7 +31,8 @@ class Result:
 def result_of(case: ElementTree.Element) -> Result:
     name, seconds = f"{case.get('classname')} {case.get('name')}", float(case.get("time", 0))
     if case.findall("failure") or case.findall("error"):
-        return Result(name, seconds, "failed")
+        panic = PANIC.search(case.findtext("system-err", ""))
+        return Result(name, seconds, "failed", panic[1][:1000] if panic else "")
     reasons = [skipped.get("message", "") for skipped in case.findall("skipped")]
     for stream in ("system-out", "system-err"):
         reasons += SKIPPED.findall(case.findtext(stream, ""))
@@ -43,7 +45,7 @@ def main(files: list[Path]) -> int:
     results = [result_of(case) for report in reports for case in report.iter("testcase")]
     runs = Counter(result.name for result in results)
     problems += [f"ran {count} times: {name}" for name, count in runs.items() if count > 1]
-    problems += [f"failed: {result.name}" for result in results if result.outcome == "failed"]
+    problems += [f"failed: {it.name} {it.reason}" for it in results if it.outcome == "failed"]
 
     print("\nslowest tests:")
     for result in sorted(results, key=lambda it: -it.seconds)[:SLOWEST]:

@@ -34,6 +34,12 @@ def test_a_failure_counts_although_a_part_was_skipped(tmp_path, capsys):
     assert (code, lines[-1]) == (1, "1 passed, 2 failed, 0 skipped")
 
 
+def test_a_failure_comes_with_its_panic(tmp_path, capsys):
+    printed = "thread 'bad' panicked at a.rs:1:2:\nerrors=3\nstack backtrace:\n  0: main"
+    _, lines = run(tmp_path, capsys, ("bad", f"<failure/><system-err>{printed}</system-err>"))
+    assert lines[-3:-1] == ["failed: it bad a.rs:1:2:", "errors=3"]
+
+
 def test_a_test_that_ran_twice_fails_the_run(tmp_path, capsys):
     code, lines = run(tmp_path, capsys, ("same", ""), ("same", ""))
     assert (code, lines[-2]) == (1, "ran 2 times: it same")
