@@ -139,7 +139,9 @@ async fn reads(shell: &Shell) {
     shell.fails("kubectl stator sql 'SELECT * FROM ntoes'", "ResourceNotFoundException").await;
     let scan = "aws dynamodb scan --consistent-read --table-name notes";
     shell.prints(&format!("kubectl stator env -- {scan}"), "private;1").await;
-    shell.prints(&format!(r#"eval "$(kubectl stator env --for 1m)"; {scan}"#), "private;1").await;
+    // As in a pipeline of CI: there is no terminal, and the leader of the session has ended.
+    let detached = r#"eval "$(setsid sh -c 'kubectl stator env --for 1m &')""#;
+    shell.prints(&format!("{detached}; : $AWS_ENDPOINT_URL_DYNAMODB; {scan}"), "private;1").await;
     shell.prints("kubectl stator env -- sh -c 'exit 7' || echo $?", "7").await;
     shell.fails("kubectl stator env --secret absent", "there is no Secret absent").await;
     shell.prints("kubectl stator admin hot-keys", "private;1").await;

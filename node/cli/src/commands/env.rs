@@ -10,8 +10,6 @@ use std::process::{ExitCode, Stdio};
 use std::time::Duration;
 
 use clap::Args;
-use rustix::io::Errno;
-use rustix::process::{getsid, test_kill_process};
 use serde_json::json;
 use stator_client::Endpoint;
 use stator_commands::output::{println, report};
@@ -51,8 +49,14 @@ pub(crate) async fn run(global: &Global, options: Options) -> Result<ExitCode> {
     let endpoint = global.namespace().await?.endpoint(&global.secret).await?;
     let (variables, _authorities) = variables(endpoint)?;
     let Some((program, arguments)) = options.program.split_first() else {
+        let had_terminal = has_terminal();
         println(&json!(variables).to_string());
-        let _ = tokio::time::timeout(options.lifetime, end_of_session()).await;
+        let closed = async {
+            while has_terminal() || !had_terminal {
+                tokio::time::sleep(Duration::from_secs(5)).await;
+            }
+        };
+        let _ = tokio::time::timeout(options.lifetime, closed).await;
         return Ok(ExitCode::SUCCESS);
     };
     // Ctrl-C is for the program, which may go on.
@@ -123,9 +127,7 @@ async fn print_for_eval(global: &Global) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-async fn end_of_session() {
-    let leader = getsid(None).ok();
-    while leader.map(test_kill_process) != Some(Err(Errno::SRCH)) {
-        tokio::time::sleep(Duration::from_secs(5)).await;
-    }
+/// The leader of the session would be no sign of that: in a pipeline of CI it may be gone, and in a container not be seen.
+fn has_terminal() -> bool {
+    std::fs::File::open("/dev/tty").is_ok()
 }
