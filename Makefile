@@ -85,7 +85,7 @@ bench: ## Measure the optimised node against bare programs and write docs/refere
 	@$(STAGE) build .ci/optimize
 	@$(STAGE) peer .ci/dynoxide
 	@$(STAGE) cli cargo build --release --locked -p stator-cli
-	@$(STAGE) bench cargo run --release --locked --quiet -p stator-bench -- run \
+	@$(STAGE) bench .ci/with-release 698c14bd cargo run --release --locked --quiet -p stator-bench -- run \
 	  --node target/optimized/stator-node --page docs/reference/BENCHMARKS.md
 
 PROFILE ?= dev

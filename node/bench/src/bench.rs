@@ -172,7 +172,17 @@ impl Bench {
         self.cores.on_both(|| self.start_cluster(name, None))
     }
 
-    /// Likewise on the server's core, each behind a line with this delay.
+    /// Likewise, of another build.
+    ///
+    /// # Errors
+    /// If one does not serve.
+    pub fn other_cluster(&self, binary: &Path) -> Result<Cluster> {
+        let mut cluster = Cluster::new(binary, &self.fresh("other"), &self.log(), None)?;
+        self.cores.on_both(|| cluster.start())?;
+        Ok(cluster)
+    }
+
+    /// Three nodes on the server's core, each behind a line with this delay.
     ///
     /// # Errors
     /// If one does not serve.

@@ -18,6 +18,7 @@ pub struct Usage {
 struct Thread {
     name: String,
     cpu_nanos: u64,
+    switches: u64,
     writes: u64,
     written: u64,
 }
@@ -27,7 +28,9 @@ struct Thread {
 pub struct Spent {
     /// Time on a core, user and system, of all threads.
     pub cpu: Duration,
-    /// The part of it that is user time, by the kernel's ticks.
+    /// How often a thread came onto a core.
+    pub switches: u64,
+    /// The part of the CPU time that is user time, by the kernel's ticks.
     pub user_share: f64,
     /// By the name of threads, those of one name together.
     pub threads: BTreeMap<String, Part>,
@@ -40,7 +43,7 @@ pub struct Part {
     pub cpu: Duration,
     /// Calls of `write` and its kin.
     pub writes: u64,
-    /// Bytes that these wrote, to files, sockets and pipes.
+    /// Bytes that these wrote. A small reply or a message to a peer goes by `send`, which is not counted.
     pub written: u64,
 }
 
@@ -79,7 +82,7 @@ impl Usage {
     /// What was used since an earlier moment.
     pub fn since(&self, earlier: &Self) -> Spent {
         let mut threads: BTreeMap<String, Part> = BTreeMap::new();
-        let mut cpu = 0;
+        let (mut cpu, mut switches) = (0, 0);
         for (id, thread) in &self.threads {
             let before = earlier.threads.get(id);
             let grown =
@@ -90,11 +93,12 @@ impl Usage {
             part.writes += grown(thread.writes, |thread| thread.writes);
             part.written += grown(thread.written, |thread| thread.written);
             cpu += nanos;
+            switches += grown(thread.switches, |thread| thread.switches);
         }
         let user = self.user_ticks.saturating_sub(earlier.user_ticks) as f64;
         let system = self.system_ticks.saturating_sub(earlier.system_ticks) as f64;
         let user_share = if user + system > 0.0 { user / (user + system) } else { 0.0 };
-        Spent { cpu: Duration::from_nanos(cpu), user_share, threads }
+        Spent { cpu: Duration::from_nanos(cpu), switches, user_share, threads }
     }
 }
 
@@ -128,13 +132,15 @@ impl Spent {
 
 fn thread(folder: &str) -> Result<Thread> {
     let schedstat = read(&format!("{folder}/schedstat"))?;
-    let cpu_nanos = schedstat.split_whitespace().next().and_then(|field| field.parse().ok());
-    let cpu_nanos =
-        cpu_nanos.ok_or_else(|| Error::ProcessTable { path: format!("{folder}/schedstat") })?;
+    let number = |at| schedstat.split_whitespace().nth(at).and_then(|field| field.parse().ok());
+    let (cpu_nanos, switches) = number(0)
+        .zip(number(2))
+        .ok_or_else(|| Error::ProcessTable { path: format!("{folder}/schedstat") })?;
     let written = read(&format!("{folder}/io"))?;
     Ok(Thread {
         name: thread_name(&read(&format!("{folder}/comm"))?),
         cpu_nanos,
+        switches,
         writes: field(&written, "syscw:").unwrap_or(0),
         written: field(&written, "wchar:").unwrap_or(0),
     })

@@ -1,22 +1,17 @@
-//! The database as users run it, beside PostgreSQL.
+//! The database as users run it, beside PostgreSQL and the last release.
 
 mod clients;
+mod database;
 
-use std::process::{Command, Stdio};
-use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use self::clients::Operation::{self, EventualRead, Query, Read, Write};
-use self::clients::{Client, create_tables};
+use self::database::{COUNTED_RATE, Database, Turn};
 use crate::bench::{Bench, say};
-use crate::clock;
-use crate::dynamo::Session;
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::figure::{Basis, Figure, Goal, Row};
-use crate::load::{Outcome, Pace, Until, drive};
+use crate::load::{Pace, Until};
 use crate::postgres::Postgres;
-use crate::proc::Usage;
-use crate::process::Server;
 
 /// See the module.
 pub const FIGURE: Figure = Figure {
@@ -24,203 +19,116 @@ pub const FIGURE: Figure = Figure {
     title: "Three replicas, signed requests, any node",
     how: "Three durable replicas and the client share one disk and both cores. 64 clients, spread over all nodes, use 100,000 items of ten \
           random fields of 100 bytes, 20 to a partition key. PostgreSQL has two standbys, quorum commit, `jsonb` and prepared statements; \
-          only eventual reads are spread over its servers. The two take five turns. CPU and counts are sums over all three nodes. Counts \
-          are by `perf`, at 1,000 requests a second; a message is a write to a socket.",
+          only eventual reads are spread over its servers. The release is the node that `STATOR_RELEASED` names, built without a \
+          profile. They take five turns. CPU and counts are sums over all three nodes. System calls and messages, which are writes to a \
+          socket, are counted by `perf`.",
     run,
 };
 
-const CLIENTS: usize = 64;
-const COUNTED_RATE: f64 = 1_000.0;
-const COUNTS: [(&str, &str); 3] = [
-    ("context-switches", "context switches"),
-    ("raw_syscalls:sys_enter", "system calls"),
-    ("sock:sock_send_length", "messages"),
-];
-/// What a database does this long after a turn is a part of its cost, and does not slow the other.
-const REST: Duration = Duration::from_secs(1);
-
-struct Database {
-    clients: Vec<Client>,
-    processes: Vec<u32>,
-    items: u64,
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Rival {
+    Postgres,
+    Release,
 }
 
-struct Turn {
-    outcome: Outcome,
-    cpu_micros: f64,
+/// A figure of a turn: its name, unit and basis, and how it is read.
+type Measure = (&'static str, &'static str, Basis, fn(&Turn) -> f64);
+
+const RATE: Measure = ("rate", "/s", Basis::Wall, |it| it.outcome.rate());
+const CPU: Measure = ("CPU", "us", Basis::Cpu, |it| it.cpu_micros);
+const P50: Measure = ("p50", "ms", Basis::Wall, |it| it.outcome.micros(0.5) / 1e3);
+const P99: Measure = ("p99", "ms", Basis::Wall, |it| it.outcome.micros(0.99) / 1e3);
+const SWITCHES: Measure = ("context switches", "each", Basis::Count, |it| it.switches);
+
+struct Workload {
+    name: &'static str,
+    pace: Pace,
+    mix: &'static [Operation],
+    /// Each with the goal for its ratio to that of a rival.
+    measures: Vec<(Measure, Rival, Option<Goal>)>,
 }
 
-impl Database {
-    fn filled(clients: Vec<Client>, processes: Vec<u32>, items: u64) -> Result<Self> {
-        let mut database = Self { clients, processes, items };
-        database.drive(Pace::Closed(Until::Requests(items)), &|number| (Write, number))?;
-        Ok(database)
-    }
-
-    fn drive(
-        &mut self,
-        pace: Pace,
-        request: &(impl Fn(u64) -> (Operation, u64) + Sync),
-    ) -> Result<Outcome> {
-        let callers = self.clients.iter_mut().map(|client| {
-            move |number, due| {
-                let (operation, item) = request(number);
-                clock::wait_until(due);
-                client.call(operation, item).map(|()| clock::now())
-            }
-        });
-        drive(callers, &AtomicU64::new(0), pace)
-    }
-
-    fn turn(&mut self, pace: Pace, mix: &[Operation]) -> Result<Turn> {
-        // PostgreSQL has processes that come and go.
-        let before: Vec<_> =
-            self.processes.iter().filter_map(|pid| Some((*pid, Usage::of(*pid).ok()?))).collect();
-        let items = self.items;
-        let outcome = self
-            .drive(pace, &|_| (*fastrand::choice(mix).unwrap_or(&Read), fastrand::u64(..items)))?;
-        clock::wait_until(clock::now() + REST);
-        let spent =
-            before.iter().filter_map(|(pid, before)| Some(Usage::of(*pid).ok()?.since(before)));
-        Ok(Turn { cpu_micros: spent.map(|it| it.micros_each(outcome.requests)).sum(), outcome })
-    }
-
-    /// No rows if `perf` is missing, or may not count.
-    fn count(&mut self, what: &str, operation: Operation) -> Result<Vec<Row>> {
-        let (processes, seconds) =
-            (self.processes.iter().map(u32::to_string).collect::<Vec<_>>().join(","), 3_u32);
-        let mut perf = Command::new("perf");
-        perf.args([
-            "stat",
-            "-x,",
-            "-e",
-            &COUNTS.map(|it| it.0).join(","),
-            "-p",
-            &processes,
-            "sleep",
-            &seconds.to_string(),
-        ]);
-        let pace = Pace::Scheduled {
-            rate: COUNTED_RATE,
-            length: Duration::from_secs(seconds.into()) + 2 * REST,
-        };
-        let output = std::thread::scope(|scope| {
-            let counting = scope.spawn(|| {
-                clock::wait_until(clock::now() + REST);
-                perf.stdin(Stdio::null()).output()
-            });
-            self.turn(pace, &[operation]).map(|_| counting.join().expect("it does not panic"))
-        })?;
-        let text = output.map_or_else(
-            |error| error.to_string(),
-            |it| String::from_utf8_lossy(&it.stderr).into_owned(),
-        );
-        let row = |(event, name): (&str, &str)| {
-            let count: f64 = text
-                .lines()
-                .find(|line| line.contains(&format!(",{event},")))?
-                .split(',')
-                .next()?
-                .parse()
-                .ok()?;
-            Some(
-                Row::single(
-                    format!("{what}: {name}"),
-                    "each",
-                    Basis::Count,
-                    count / COUNTED_RATE / f64::from(seconds),
-                )
-                .shown(),
-            )
-        };
-        let rows: Vec<_> = COUNTS.into_iter().filter_map(row).collect();
-        if rows.len() < COUNTS.len() {
-            say(&format!("IMPORTANT: perf has not counted: {text}"));
-        }
-        Ok(rows)
-    }
+fn workloads(length: Duration) -> [Workload; 7] {
+    use Rival::{Postgres, Release};
+    let (peak, steady) =
+        (Pace::Closed(Until::Elapsed(length)), |rate| Pace::Scheduled { rate, length });
+    let workload = |name, pace, mix, measures| Workload { name, pace, mix, measures };
+    let switches = || vec![(SWITCHES, Release, Goal::at_most(0.4, 0.65))];
+    let reads =
+        vec![(RATE, Postgres, Goal::at_least(1.5, 0.9)), (CPU, Release, Goal::at_most(0.5, 0.75))];
+    let writes =
+        vec![(RATE, Postgres, Goal::at_least(2.0, 1.4)), (CPU, Release, Goal::at_most(0.55, 0.8))];
+    let latencies = vec![
+        (P50, Postgres, Goal::at_most(1.0, 1.4)),
+        (P99, Postgres, Goal::at_most(0.5, f64::INFINITY)),
+        (CPU, Postgres, None),
+    ];
+    [
+        workload("consistent reads", peak, &[Read], reads),
+        workload("eventual reads", peak, &[EventualRead], vec![(RATE, Postgres, None)]),
+        workload("Query of 20 items", peak, &[Query], vec![(RATE, Postgres, None)]),
+        workload("half and half at 2,000 a second", steady(2_000.0), &[Read, Write], latencies),
+        workload("writes", peak, &[Write], writes),
+        workload("1,000 reads a second", steady(COUNTED_RATE), &[Read], switches()),
+        workload("1,000 writes a second", steady(COUNTED_RATE), &[Write], switches()),
+    ]
 }
 
 fn run(bench: &Bench) -> Result<Vec<Row>> {
     let (postgres, cluster) = (Postgres::start(bench)?, bench.cluster_on_both("headline")?);
-    let (node, primary) = cluster
-        .nodes()
-        .first()
-        .zip(postgres.addresses.first())
-        .ok_or(Error::Http("there is no node"))?;
-    create_tables(node.address(), *primary)?;
+    let release = std::env::var_os("STATOR_RELEASED")
+        .map(|node| bench.other_cluster(node.as_ref()))
+        .transpose()?;
     let items = bench.scale.choose(10_000, 100_000, 100_000);
     bench.cores.on_both(|| {
-        say(&format!("filling both with {items} items"));
-        let ours = cluster
-            .nodes()
-            .iter()
-            .cycle()
-            .take(CLIENTS)
-            .map(|it| Ok(Client::Stator(Box::new(Session::open(it.address())?))));
-        let ours = Database::filled(
-            ours.collect::<Result<_>>()?,
-            cluster.nodes().iter().map(Server::pid).collect(),
-            items,
-        )?;
-        let theirs = postgres
-            .addresses
-            .iter()
-            .cycle()
-            .take(CLIENTS)
-            .map(|any| Client::of_postgres(*primary, *any));
-        let theirs = Database::filled(theirs.collect::<Result<_>>()?, postgres.processes(), items)?;
-        compare(bench, ours, theirs, &postgres.version)
+        let mut rivals = vec![(Rival::Postgres, Database::of_postgres(&postgres, items)?)];
+        if let Some(release) = &release {
+            rivals.push((Rival::Release, Database::of_stator("the last release", release, items)?));
+        }
+        let (mut ours, mut rows) =
+            (Database::of_stator("this build", &cluster, items)?, Vec::new());
+        for workload in workloads(Duration::from_secs(bench.scale.choose(1, 3, 8))) {
+            say(workload.name);
+            rows.extend(compare(&workload, bench.scale.choose(1, 5, 5), &mut ours, &mut rivals)?);
+            if let (Pace::Scheduled { .. }, [operation]) = (workload.pace, workload.mix) {
+                rows.extend(ours.count(workload.name, *operation)?);
+            }
+        }
+        Ok(rows)
     })
 }
 
-/// A figure of a turn, and the goal for its ratio to that of PostgreSQL.
-type Measure = (&'static str, &'static str, Basis, fn(&Turn) -> f64, Option<Goal>);
-
 fn compare(
-    bench: &Bench,
-    mut ours: Database,
-    mut theirs: Database,
-    peer: &str,
+    workload: &Workload,
+    turns: usize,
+    ours: &mut Database,
+    rivals: &mut [(Rival, Database)],
 ) -> Result<Vec<Row>> {
-    let length = Duration::from_secs(bench.scale.choose(1, 3, 8));
-    let (peak, steady) =
-        (Pace::Closed(Until::Elapsed(length)), Pace::Scheduled { rate: 2_000.0, length });
-    let cpu: Measure = ("CPU", "us", Basis::Cpu, |it| it.cpu_micros, None);
-    let rate = |goal| -> Measure { ("rate", "/s", Basis::Wall, |it| it.outcome.rate(), goal) };
-    let p50: Measure =
-        ("p50", "ms", Basis::Wall, |it| it.outcome.micros(0.5) / 1e3, Goal::at_most(1.0, 1.4));
-    let p99: Measure = (
-        "p99",
-        "ms",
-        Basis::Wall,
-        |it| it.outcome.micros(0.99) / 1e3,
-        Goal::at_most(0.5, f64::INFINITY),
-    );
-    let workloads: [(&str, Pace, &[Operation], &[Measure]); 5] = [
-        ("consistent reads", peak, &[Read], &[rate(Goal::at_least(1.5, 0.9)), cpu]),
-        ("eventual reads", peak, &[EventualRead], &[rate(None)]),
-        ("Query of 20 items", peak, &[Query], &[rate(None)]),
-        ("half and half at 2,000 a second", steady, &[Read, Write], &[p50, p99, cpu]),
-        ("writes", peak, &[Write], &[rate(Goal::at_least(2.0, 1.4)), cpu]),
-    ];
-    let counts = [ours.count("consistent reads", Read)?, ours.count("writes", Write)?];
-    let mut rows = Vec::new();
-    for (what, pace, mix, measures) in workloads {
-        say(what);
-        let turns = (0..bench.scale.choose(1, 5, 5))
-            .map(|_| Ok((ours.turn(pace, mix)?, theirs.turn(pace, mix)?)));
-        let turns = turns.collect::<Result<Vec<_>>>()?;
-        for (name, unit, basis, of, goal) in measures {
-            let (own, ratios) =
-                turns.iter().map(|(ours, theirs)| (of(ours), of(ours) / of(theirs))).unzip();
-            rows.push(Row::sampled(format!("{what}: {name}"), unit, *basis, own).shown());
+    let Workload { name: what, pace, mix, measures } = workload;
+    let concerned = rivals.iter_mut().filter(|(rival, _)| measures.iter().any(|it| it.1 == *rival));
+    let mut rivals: Vec<_> =
+        concerned.map(|(rival, database)| (*rival, database, Vec::new())).collect();
+    let (mut own, mut rows) = (Vec::new(), Vec::new());
+    for _ in 0..turns {
+        own.push(ours.turn(*pace, mix)?);
+        for (_, database, theirs) in &mut rivals {
+            theirs.push(database.turn(*pace, mix)?);
+        }
+    }
+    for ((name, unit, basis, of), rival, goal) in measures {
+        rows.push(
+            Row::sampled(format!("{what}: {name}"), unit, *basis, own.iter().map(of).collect())
+                .shown(),
+        );
+        if let Some((_, database, theirs)) = rivals.iter().find(|it| it.0 == *rival) {
+            let ratios =
+                own.iter().zip(theirs).map(|(ours, theirs)| of(ours) / of(theirs)).collect();
             rows.push(
-                Row::sampled(format!("the same / {peer}"), "x", *basis, ratios)
+                Row::sampled(format!("the same / {}", database.name), "x", *basis, ratios)
                     .held_to(*goal)
                     .shown(),
             );
         }
     }
-    Ok(rows.into_iter().chain(counts.into_iter().flatten()).collect())
+    Ok(rows)
 }

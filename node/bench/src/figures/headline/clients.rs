@@ -26,7 +26,7 @@ pub(super) enum Operation {
 }
 
 pub(super) enum Client {
-    Stator(Box<Session>),
+    Stator(SocketAddr, Box<Session>),
     Postgres { primary: Wire, any: Wire },
 }
 
@@ -42,20 +42,36 @@ fn fields(before: &str, after: &str) -> String {
     (0..FIELDS).map(field).collect::<Vec<_>>().join(",")
 }
 
-pub(super) fn create_tables(node: SocketAddr, primary: SocketAddr) -> Result<()> {
-    let (mut session, mut wire) = (Session::open(node)?, Wire::open(primary)?);
+pub(super) fn create_sql_table(primary: SocketAddr) -> Result<()> {
+    let mut wire = Wire::open(primary)?;
+    wire.prepare("", "create table items (pk text, sk integer, item jsonb, primary key (pk, sk))")?;
+    wire.execute("", &[]).map(drop)
+}
+
+pub(super) fn create_table(node: SocketAddr) -> Result<()> {
+    let mut session = Session::open(node)?;
     let table = format!(
         r#""TableName":"{TABLE}","BillingMode":"PAY_PER_REQUEST",
         "KeySchema":[{{"AttributeName":"pk","KeyType":"HASH"}},{{"AttributeName":"sk","KeyType":"RANGE"}}],
         "AttributeDefinitions":[{{"AttributeName":"pk","AttributeType":"S"}},{{"AttributeName":"sk","AttributeType":"N"}}]"#
     );
-    wire.prepare("", "create table items (pk text, sk integer, item jsonb, primary key (pk, sk))")?;
-    wire.execute("", &[])?;
     ask(&mut session, "CreateTable", &table)?;
     session.until_active(TABLE)
 }
 
 impl Client {
+    pub(super) fn of_stator(node: SocketAddr) -> Result<Self> {
+        Ok(Self::Stator(node, Box::new(Session::open(node)?)))
+    }
+
+    /// A node closes a connection that was idle for two minutes.
+    pub(super) fn reconnect(&mut self) -> Result<()> {
+        if let Self::Stator(node, _) = self {
+            *self = Self::of_stator(*node)?;
+        }
+        Ok(())
+    }
+
     /// Eventual reads go to `any`.
     pub(super) fn of_postgres(primary: SocketAddr, any: SocketAddr) -> Result<Self> {
         let (mut primary, mut any) = (Wire::open(primary)?, Wire::open(any)?);
@@ -71,7 +87,7 @@ impl Client {
     pub(super) fn call(&mut self, operation: Operation, item: u64) -> Result<()> {
         let (pk, sk) = (&*format!("user{}", item / COLLECTION), &*(item % COLLECTION).to_string());
         let bytes = match self {
-            Self::Stator(session) => call_node(session, operation, pk, sk)?,
+            Self::Stator(_, session) => call_node(session, operation, pk, sk)?,
             Self::Postgres { primary, any } => match operation {
                 Operation::Read => primary.execute("read", &[pk, sk])?,
                 Operation::EventualRead => any.execute("read", &[pk, sk])?,

@@ -1,0 +1,153 @@
+//! A filled database with its clients, and what a turn of requests costs it.
+
+use std::process::{Command, Stdio};
+use std::sync::atomic::AtomicU64;
+use std::time::Duration;
+
+use super::clients::Operation::{self, Read, Write};
+use super::clients::{Client, create_sql_table, create_table};
+use crate::bench::say;
+use crate::clock;
+use crate::cluster::Cluster;
+use crate::error::{Error, Result};
+use crate::figure::{Basis, Row};
+use crate::load::{Outcome, Pace, Until, drive};
+use crate::postgres::Postgres;
+use crate::proc::Usage;
+use crate::process::Server;
+
+const CLIENTS: usize = 64;
+pub(super) const COUNTED_RATE: f64 = 1_000.0;
+const COUNTS: [(&str, &str); 2] =
+    [("raw_syscalls:sys_enter", "system calls"), ("sock:sock_send_length", "messages")];
+/// What a database does this long after a turn is a part of its cost, and does not slow the others.
+const REST: Duration = Duration::from_secs(1);
+
+pub(super) struct Database {
+    pub(super) name: String,
+    clients: Vec<Client>,
+    processes: Vec<u32>,
+    items: u64,
+}
+
+pub(super) struct Turn {
+    pub(super) outcome: Outcome,
+    pub(super) cpu_micros: f64,
+    pub(super) switches: f64,
+}
+
+impl Database {
+    pub(super) fn of_stator(name: &str, cluster: &Cluster, items: u64) -> Result<Self> {
+        let nodes = cluster.nodes();
+        create_table(nodes.first().ok_or(Error::Http("there is no node"))?.address())?;
+        let client = |node: &Server| Client::of_stator(node.address());
+        let clients = nodes.iter().cycle().take(CLIENTS).map(client).collect::<Result<_>>()?;
+        Self::filled(name, clients, nodes.iter().map(Server::pid).collect(), items)
+    }
+
+    pub(super) fn of_postgres(postgres: &Postgres, items: u64) -> Result<Self> {
+        let primary = *postgres.addresses.first().ok_or(Error::Http("there is no primary"))?;
+        create_sql_table(primary)?;
+        let servers = postgres.addresses.iter().cycle().take(CLIENTS);
+        let clients =
+            servers.map(|any| Client::of_postgres(primary, *any)).collect::<Result<_>>()?;
+        Self::filled(&postgres.version, clients, postgres.processes(), items)
+    }
+
+    fn filled(name: &str, clients: Vec<Client>, processes: Vec<u32>, items: u64) -> Result<Self> {
+        say(&format!("filling {name} with {items} items"));
+        let mut database = Self { name: name.to_owned(), clients, processes, items };
+        database.drive(Pace::Closed(Until::Requests(items)), &|number| (Write, number))?;
+        Ok(database)
+    }
+
+    fn drive(
+        &mut self,
+        pace: Pace,
+        request: &(impl Fn(u64) -> (Operation, u64) + Sync),
+    ) -> Result<Outcome> {
+        let callers = self.clients.iter_mut().map(|client| {
+            move |number, due| {
+                let (operation, item) = request(number);
+                clock::wait_until(due);
+                client.call(operation, item).map(|()| clock::now())
+            }
+        });
+        drive(callers, &AtomicU64::new(0), pace)
+    }
+
+    pub(super) fn turn(&mut self, pace: Pace, mix: &[Operation]) -> Result<Turn> {
+        self.clients.iter_mut().try_for_each(Client::reconnect)?;
+        // PostgreSQL has processes that come and go.
+        let before: Vec<_> =
+            self.processes.iter().filter_map(|pid| Some((*pid, Usage::of(*pid).ok()?))).collect();
+        let items = self.items;
+        let outcome = self
+            .drive(pace, &|_| (*fastrand::choice(mix).unwrap_or(&Read), fastrand::u64(..items)))?;
+        clock::wait_until(clock::now() + REST);
+        let spent: Vec<_> = before
+            .iter()
+            .filter_map(|(pid, before)| Some(Usage::of(*pid).ok()?.since(before)))
+            .collect();
+        Ok(Turn {
+            cpu_micros: spent.iter().map(|it| it.micros_each(outcome.requests)).sum(),
+            switches: spent.iter().map(|it| it.switches as f64 / outcome.requests as f64).sum(),
+            outcome,
+        })
+    }
+
+    /// No rows if `perf` is missing, or may not count.
+    pub(super) fn count(&mut self, what: &str, operation: Operation) -> Result<Vec<Row>> {
+        let (processes, seconds) =
+            (self.processes.iter().map(u32::to_string).collect::<Vec<_>>().join(","), 3_u32);
+        let mut perf = Command::new("perf");
+        perf.args([
+            "stat",
+            "-x,",
+            "-e",
+            &COUNTS.map(|it| it.0).join(","),
+            "-p",
+            &processes,
+            "sleep",
+            &seconds.to_string(),
+        ]);
+        let pace = Pace::Scheduled {
+            rate: COUNTED_RATE,
+            length: Duration::from_secs(seconds.into()) + 2 * REST,
+        };
+        let output = std::thread::scope(|scope| {
+            let counting = scope.spawn(|| {
+                clock::wait_until(clock::now() + REST);
+                perf.stdin(Stdio::null()).output()
+            });
+            self.turn(pace, &[operation]).map(|_| counting.join().expect("it does not panic"))
+        })?;
+        let text = output.map_or_else(
+            |error| error.to_string(),
+            |it| String::from_utf8_lossy(&it.stderr).into_owned(),
+        );
+        let row = |(event, name): (&str, &str)| {
+            let count: f64 = text
+                .lines()
+                .find(|line| line.contains(&format!(",{event},")))?
+                .split(',')
+                .next()?
+                .parse()
+                .ok()?;
+            Some(
+                Row::single(
+                    format!("{what}: {name}"),
+                    "each",
+                    Basis::Count,
+                    count / COUNTED_RATE / f64::from(seconds),
+                )
+                .shown(),
+            )
+        };
+        let rows: Vec<_> = COUNTS.into_iter().filter_map(row).collect();
+        if rows.len() < COUNTS.len() {
+            say(&format!("IMPORTANT: perf has not counted: {text}"));
+        }
+        Ok(rows)
+    }
+}
