@@ -181,7 +181,7 @@ pub enum Error {
     },
 }
 
-/// Turns committed entries into store batches. One per node; owned by the apply thread.
+/// Turns committed entries into store batches. One per node.
 pub struct Applier {
     engine: Arc<dyn Engine>,
     /// By tablet too: after a snapshot a replica has another tablet, and entries for

@@ -1,6 +1,6 @@
 //! The core: all groups of a node, driven by events.
 //!
-//! One thread owns it. [`Core::step`] takes an event in, [`Core::flush`] hands out all that follows
+//! One task owns it. [`Core::step`] takes an event in, [`Core::flush`] hands out all that follows
 //! from the events since: one log task with the records of every group, apply tasks, answers, messages to
 //! peers. A flush is withheld while two log tasks are under way: what arrives meanwhile becomes one larger
 //! batch, so that the disk's pace sets the size of a group commit.

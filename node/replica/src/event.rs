@@ -352,7 +352,7 @@ pub enum DiskRoom {
 pub struct Output {
     /// For the log thread.
     pub log: Option<LogTask>,
-    /// For the apply thread, in order.
+    /// For the applier, in order.
     pub apply: Vec<ApplyTask>,
     /// The new picture for edge threads.
     pub publish: Option<Published>,

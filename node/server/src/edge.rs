@@ -21,7 +21,6 @@ mod limits;
 mod listen;
 mod record;
 mod reply;
-mod runtime;
 mod sidecars;
 mod signatures;
 mod socket;
@@ -51,7 +50,6 @@ pub(crate) use listen::accept_failed;
 pub(crate) use listen::bind_or_ipv4;
 pub use listen::{Listener, Port};
 pub(crate) use reply::{CHECKSUM, REQUEST_ID};
-pub use runtime::runtime;
 
 use self::budget::Budget;
 use self::sidecars::Sidecars;

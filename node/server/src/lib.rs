@@ -2,7 +2,7 @@
 //!
 //! Everything here touches the world: sockets, threads, clocks, signals, files. What it carries
 //! around is decided elsewhere, in crates that never see any of these. In reading order: [`cli`], [`config`]
-//! and [`process`] (how it starts and stops), [`edge`] (the client port), [`node`] (the threads behind
+//! and [`process`] (how it starts and stops), [`executor`] (on which threads), [`edge`] (the client port), [`node`] (the threads behind
 //! it), [`peer`] (messages between nodes), [`manifests`] (tables from files), [`admin`] and [`metrics`]
 //! (what an operator sees), [`clock`] and [`random`] (the only
 //! places that read either).
@@ -15,6 +15,7 @@ pub mod cli;
 pub mod clock;
 pub mod config;
 pub mod edge;
+pub mod executor;
 mod greeting;
 mod lines;
 pub mod manifests;

@@ -57,6 +57,7 @@ use self::member::Links;
 use self::space::{Forecast, Space};
 use self::threads::{Incoming, Outgoing, Parts, Picture, Threads};
 use crate::cli::Storage;
+use crate::executor::Executor;
 use crate::lines::Lines;
 use crate::manifests::Owners;
 use crate::metrics::{
@@ -141,6 +142,7 @@ impl Options {
 pub struct Node {
     id: NodeId,
     start: StartNumber,
+    executor: Executor,
     events: Sender<Event>,
     picture: Arc<Picture>,
     engine: Arc<dyn Engine>,
@@ -243,7 +245,11 @@ impl Node {
     ///
     /// # Errors
     /// If what is on disk cannot be served.
-    pub fn start(options: Options, metrics: &Metrics) -> Result<(Arc<Self>, Running), Error> {
+    pub fn start(
+        options: Options,
+        executor: &Executor,
+        metrics: &Metrics,
+    ) -> Result<(Arc<Self>, Running), Error> {
         let metrics = metrics.of_node()?;
         // It is a cluster by itself.
         let beginner = (random::secret(), NodeId::new(1), None);
@@ -259,7 +265,7 @@ impl Node {
         let id = (identity.node, disk.recovered.start);
         let parts = disk.start(forming, (Vec::new(), None), (peers, held), Default::default())?;
         let path = dir.as_ref().map(DataDir::path);
-        let (node, threads) = Self::run(id, parts, path, options.service, &metrics)?;
+        let (node, threads) = Self::run(id, (parts, executor), path, options.service, &metrics)?;
         let settings = options.purpose.applied_to(node.settings);
         let (events, node) = (node.events.clone(), Arc::new(Self { settings, ..node }));
         let background = Background::start(&node)?;
@@ -269,7 +275,7 @@ impl Node {
     /// Starts the threads. A node of several adds the nodes that it can ask to what this returns.
     fn run(
         (id, start): (NodeId, StartNumber),
-        parts: Parts,
+        (parts, executor): (Parts, &Executor),
         path: Option<PathBuf>,
         service: ServiceInfo,
         metrics: &NodeMetrics,
@@ -283,7 +289,8 @@ impl Node {
         let scratch = own_store::scratch(path.clone(), encryption.is_some());
         let space = Arc::new(Space::new(path, Arc::clone(&engine)));
         let forecast = Mutex::new(Forecast::new(Arc::clone(&space), &metrics.registry)?);
-        let (events, picture, threads) = threads::start(parts, Arc::clone(&space), metrics)?;
+        let (events, picture, threads) =
+            threads::start(parts, executor, Arc::clone(&space), metrics)?;
         let (seen, shared) = (Arc::clone(&picture), Arc::<Shared>::default());
         let look = move || Arc::clone(&seen.load());
         metrics.registry.register(Box::new(Replicas::new(look.clone())?))?;
@@ -303,6 +310,7 @@ impl Node {
         let node = Self {
             id,
             start,
+            executor: executor.clone(),
             own_store: OnceLock::new(),
             scratch,
             archive_metrics,
@@ -366,6 +374,10 @@ impl Node {
         leader_of(self, PartitionId::CATALOG) == Some(self.id)
     }
 
+    pub(crate) const fn executor(&self) -> &Executor {
+        &self.executor
+    }
+
     /// The tables that the API leaves alone.
     pub(crate) const fn owners(&self) -> &Owners {
         &self.owners
@@ -373,9 +385,14 @@ impl Node {
 }
 
 impl Running {
+    /// Its transport, if there are other nodes.
+    pub(crate) fn peers(&self) -> Option<&peer::Peers> {
+        self.links.as_ref().map(|links| &links.peers)
+    }
+
     /// Ends the links to other nodes, then the threads in order: the log writes what it was handed and says
     /// that it is complete, the store is synced as far as it is applied then. What is missing in it the next
-    /// start replays. To be called once the edge has stopped.
+    /// start replays. To be called once the edge has stopped, and while the executor runs.
     pub fn stop(self) {
         drop(self.links);
         self.background.stop();

@@ -11,7 +11,7 @@
 //! stream. Everything is bounded: messages, queues by bytes and by time, what is received and not
 //! yet taken, handshakes under way, streams, nodes.
 //!
-//! Runs on the runtime that it is given, the small one, and never touches the store. Nothing survives a
+//! Runs in the poller of the [executor](crate::executor), and never touches the store. Nothing survives a
 //! crash.
 //!
 //! To be read in this order: `options`, `lane` and `inbound` (what the rest of the node sees), `targets` (which addresses are dialled), `dial`

@@ -14,7 +14,7 @@ const BACKGROUND_NICENESS: i32 = 5;
 const STRETCH: Duration = Duration::from_micros(300);
 
 /// Has the calling thread, and those that it starts, give way where there is not enough for all: to threads that a
-/// small request passes through. What others do takes milliseconds at a stretch, and a request passes through four threads.
+/// small request passes through. What others do takes milliseconds at a stretch.
 pub(crate) fn give_way() {
     // Elsewhere the priority is that of the whole process.
     if cfg!(any(not(target_os = "linux"), portable)) {

@@ -197,10 +197,10 @@ fn dev(options: &Dev) -> Result<(), StartError> {
         purpose: node::Purpose::Development,
         ..node::Options::new(options.storage(), service)
     };
-    let (node, running) = Node::start(start, &around.metrics)?;
+    let (node, running) = Node::start(start, &workers.executor, &around.metrics)?;
     around.admin.introduce(&node);
 
-    let stopped: Result<_, StartError> = workers.edge.block_on(async {
+    let stopped: Result<_, StartError> = workers.executor.block_on(async {
         node.ready().await;
         set_throughput(&node, options.throughput).await?;
         let nodes = [Arc::clone(&node)];
@@ -216,7 +216,7 @@ fn dev(options: &Dev) -> Result<(), StartError> {
         let edge = Arc::new(edge.serving_sidecars(Arc::clone(node)));
         regions.map(|port| port.open(node)).transpose().map_err(StartError::Threads)?;
         node.start_tasks(node::OwnStore::of(options));
-        tokio::spawn(async move { manifests.follow(&nodes).await });
+        workers.executor.spawn_for_ever(async move { manifests.follow(&nodes).await });
         let signal = first_signal(&around.admin).map_err(StartError::Threads)?;
         let open = around.open(Duration::ZERO)?;
         let link = console
@@ -228,11 +228,9 @@ fn dev(options: &Dev) -> Result<(), StartError> {
             &tables,
             link.as_deref(),
         ));
-        Ok(open.serve(edge, signal, async {}).await)
+        Ok(open.serve(edge, &workers.executor, signal, async {}).await)
     });
-    // Requests that were cut off go with it, and with them the last handles of the node.
-    workers.abandon();
-    running.stop();
+    workers.stop(vec![running]);
     let (stopped, _admin) = stopped?;
     stopped.log();
     Ok(())

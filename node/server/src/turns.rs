@@ -25,9 +25,10 @@ use tokio::time::timeout;
 
 pub use self::apart::Apart;
 pub(crate) use self::apart::threads_apart;
+use crate::executor;
 use crate::priority::Yielding;
 
-/// The threads that answer requests, for each node of the process.
+/// How many threads may answer requests at one time, for each node of the process.
 pub(crate) fn threads() -> usize {
     let cores = thread::available_parallelism().map_or(1, usize::from);
     (4 * cores).max(8)
@@ -66,7 +67,7 @@ impl<C: Clone + Eq> Turns<C> {
             let (yielding, is_alone) = (Yielding::begin(), Cell::new(true));
             let pause = move || {
                 if yielding.yield_if_due() && is_alone.take() {
-                    wake_another_thread();
+                    executor::relieve();
                 }
             };
             pause::allow(Rc::new(pause), || work.as_mut().poll(cx))
@@ -149,15 +150,6 @@ impl<C: Clone + Eq> Turns<C> {
 
     fn state(&self) -> MutexGuard<'_, Waiting<C>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// Has another thread of the runtime watch the sockets. If the one that did has found only one task, it has woken no other, and
-/// nothing is read until that task returns or the watchdog of [`crate::edge::runtime()`] steps in, which takes milliseconds.
-fn wake_another_thread() {
-    // The last task is kept for this thread. Another one is woken for the first.
-    for _ in 0..2 {
-        tokio::spawn(std::future::ready(()));
     }
 }
 

@@ -18,7 +18,7 @@ pub const KEYSPACES: u8 = 16;
 pub type Entries<'a> = Box<dyn DoubleEndedIterator<Item = Result<(Bytes, Value)>> + 'a>;
 
 /// A node's store. Every call may block on the disk or on a lock that is held across a sync:
-/// none is made on a core, peer or health thread.
+/// none is made by the core, the peer transport or a health check.
 ///
 /// Two errors end the process: [`Error::Poisoned`] and [`Error::Damage`] (see [`Error::is_fatal`]).
 pub trait Engine: Send + Sync {

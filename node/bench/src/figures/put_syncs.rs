@@ -20,7 +20,7 @@ pub const FIGURE: Figure = Figure {
     name: "put-syncs",
     title: "Syncs and bytes of a PutItem, 64 clients",
     how: "64 keep-alive connections put new items of 1 KB. Bytes are those that the node's log thread and \
-          apply thread hand to `write`, from the process table, divided by the items' size by the \
+          applier hand to `write`, from the process table, divided by the items' size by the \
           service's rule. The log thread writes once and syncs once for each batch, so its writes are its \
           syncs: strace, in a second run, sees all syncs of the node, shows that this is so, and how many \
           other threads add.",
@@ -29,9 +29,7 @@ pub const FIGURE: Figure = Figure {
 
 /// Threads that write the Raft log, and those that write fjall's journal.
 const LOG: &[&str] = &["log"];
-const JOURNAL: &[&str] = &["apply", "persist"];
-/// Threads that write to sockets.
-const SOCKETS: &str = "edge";
+const JOURNAL: &[&str] = &["edge", "persist"];
 
 fn run(bench: &Bench) -> Result<Vec<Row>> {
     let count = bench.scale.choose(20_000, 100_000, 1_000_000);
@@ -88,8 +86,7 @@ fn syncs(bench: &Bench, count: u64, log: u64) -> Result<Row> {
 fn bytes(spent: &Spent, count: u64, log_writes: u64) -> Vec<Row> {
     let each = |bytes: u64| bytes as f64 / (count * ITEM_BYTES) as f64;
     let (log, journal) = (written(spent, LOG), written(spent, JOURNAL));
-    let sockets = spent.part(SOCKETS).written;
-    let all: u64 = spent.threads.values().map(|part| part.written).sum::<u64>() - sockets;
+    let all: u64 = spent.threads.values().map(|part| part.written).sum();
     let batch = count as f64 / log_writes.max(1) as f64;
     vec![
         Row::single(

@@ -80,7 +80,7 @@ fn many_clients(bench: &Bench, nodes: &[Server], leader: &Server) -> Result<Vec<
         let rate = outcome.rate();
         say(&format!("pair {pair}: {rate:.0}/s, three bare loops {before:.0}/s and {after:.0}/s"));
         let journals: u64 =
-            spent.iter().map(|it| it.part("apply").written + it.part("persist").written).sum();
+            spent.iter().map(|it| it.part("edge").written + it.part("persist").written).sum();
         ratios.push(rate / f64::midpoint(before, after));
         guards.push(after / before);
         batches.push(replicas / writes.max(1) as f64);

@@ -17,6 +17,7 @@ use tokio_rustls::TlsAcceptor;
 use super::connection::Peer;
 use super::socket::Stream;
 use super::{Certificate, Edge, Service};
+use crate::executor::Executor;
 use crate::lines::Lines;
 
 /// How long to wait when the process or host is out of something that accepting needs.
@@ -152,6 +153,7 @@ impl<S: Service> Edge<S> {
     pub async fn serve(
         self: Arc<Self>,
         mut listener: Listener,
+        executor: &Executor,
         stop: impl Future<Output = ()>,
     ) -> usize {
         let mut connections = JoinSet::new();
@@ -179,7 +181,7 @@ impl<S: Service> Edge<S> {
                 () = &mut stop => break,
                 Some(_ended) = connections.join_next() => self.count(&connections),
                 accepted = listener.accept() => match accepted {
-                    Ok(accepted) => self.admit(accepted, &mut connections),
+                    Ok(accepted) => self.admit(accepted, executor, &mut connections),
                     Err(error) => accept_failed(&error, &failures).await,
                 },
             }
@@ -191,6 +193,7 @@ impl<S: Service> Edge<S> {
     fn admit(
         self: &Arc<Self>,
         (stream, address, tls): (TcpStream, IpAddr, Option<TlsAcceptor>),
+        executor: &Executor,
         connections: &mut JoinSet<()>,
     ) {
         if connections.len() >= self.limits.connections {
@@ -201,7 +204,7 @@ impl<S: Service> Edge<S> {
         // refuses is one that its client has closed.
         let _ = stream.set_nodelay(true);
         let (edge, peer) = (Arc::clone(self), Peer::new(address, tls.is_some()));
-        connections.spawn(async move {
+        connections.spawn(executor.spawn(async move {
             let stream: Box<dyn Stream> = match tls {
                 None => Box::new(stream),
                 Some(tls) => match Box::pin(secure(stream, &tls, edge.limits.head_time)).await {
@@ -210,7 +213,7 @@ impl<S: Service> Edge<S> {
                 },
             };
             edge.converse(stream, peer).await;
-        });
+        }));
         self.count(connections);
     }
 

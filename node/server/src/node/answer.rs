@@ -1,7 +1,7 @@
 //! What other nodes ask of this one.
 //!
-//! Everything comes on one lane, questions and answers, and is taken from it at once, on the runtime of the
-//! transport: an answer must never wait behind a question. Questions are worked on elsewhere, on threads that may
+//! Everything comes on one lane, questions and answers, and is taken from it at once, by the
+//! poller: an answer must never wait behind a question. Each question becomes a task of the executor, which may
 //! block on the store. How many are in hand is bounded, and how many bytes they have, since each keeps its room
 //! in the lane until it is answered; so are the bytes of answers that wait to be sent. One question more is sent
 //! back unread. What is asked for is done here or not at all, so that no question goes in circles.
@@ -21,7 +21,6 @@ use stator_coordinator::{
 use stator_model::NodeId;
 use stator_operation::read::{Part, Place};
 use stator_operation::wire::{self, ReadAnswer, WriteAnswer};
-use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
 use super::Node;
@@ -43,8 +42,6 @@ const SEND_AGAIN: Duration = Duration::from_millis(20);
 pub(super) struct Answering {
     node: Arc<Node>,
     others: Arc<Others>,
-    /// Its threads may block on the store.
-    workers: Handle,
     /// Kibibytes of questions in hand.
     room: Arc<Semaphore>,
     /// Bytes of answers that wait to be sent.
@@ -56,16 +53,11 @@ pub(super) struct Answering {
 }
 
 impl Answering {
-    pub(super) fn new(
-        node: Arc<Node>,
-        others: Arc<Others>,
-        workers: Handle,
-        apart: Apart,
-    ) -> Arc<Self> {
+    pub(super) fn new(node: Arc<Node>, others: Arc<Others>, apart: Apart) -> Arc<Self> {
         let (room, unsent) = (Arc::new(Semaphore::new(QUESTIONS_KIB)), AtomicUsize::new(0));
         // Half of the threads may be at work for clients of this node.
         let walks = Turns::new(threads() / 4);
-        Arc::new(Self { node, others, workers, room, unsent, walks, apart })
+        Arc::new(Self { node, others, room, unsent, walks, apart })
     }
 
     /// Takes everything from the lane until the transport ends.
@@ -106,11 +98,12 @@ impl Answering {
             return;
         };
         let this = Arc::clone(self);
-        self.workers.spawn(async move {
+        let answer = async move {
             let answer = this.answer(from, question, bytes).await;
             this.send(from, CallMessage { kind: Kind::Answer, number, bytes: answer }).await;
             drop((held, message));
-        });
+        };
+        self.node.executor.spawn(answer).detach();
     }
 
     async fn send(&self, to: NodeId, answer: CallMessage) {
@@ -127,36 +120,39 @@ impl Answering {
         if let Rpc::Write | Rpc::Read = question {
             self.node.busy.serves();
         }
+        // On the heap: else the task of each read would be as large as that of the largest question.
         match question {
             Rpc::Write if bytes.len() > LARGE => {
                 let this = Arc::clone(self);
-                self.write_apart(from, async move { this.write(from, bytes, came).await })
+                Box::pin(self.write_apart(from, async move { this.write(from, bytes, came).await }))
                     .await
                     .encode()
             }
-            Rpc::Write => self.write(from, bytes, came).await.encode(),
+            Rpc::Write => Box::pin(self.write(from, bytes, came)).await.encode(),
             Rpc::Read => self.read(from, bytes).await.encode(),
-            Rpc::Control => serve::control(&*self.node, from, bytes).await.encode(),
-            Rpc::Catalog => serve::catalog(&*self.node).await,
+            Rpc::Control => Box::pin(serve::control(&*self.node, from, bytes)).await.encode(),
+            Rpc::Catalog => Box::pin(serve::catalog(&*self.node)).await,
             Rpc::Units => throughput::answer(&*self.node, from, &bytes),
-            Rpc::Archive => archive::answer(&*self.node, &bytes).await,
-            Rpc::Transactions => transactions::answer(&*self.node, &bytes).await,
-            Rpc::Regions => regions::answer_node(&*self.node, from, bytes).await,
+            Rpc::Archive => Box::pin(archive::answer(&*self.node, &bytes)).await,
+            Rpc::Transactions => Box::pin(transactions::answer(&*self.node, &bytes)).await,
+            Rpc::Regions => Box::pin(regions::answer_node(&*self.node, from, bytes)).await,
             Rpc::Tasks => tasks::answer(&*self.node),
             Rpc::HotKeys => hot_keys::answer(&*self.node, &bytes),
-            Rpc::Scrub => scrub::answer(&*self.node, &bytes).await,
-            Rpc::Triggers => stator_coordinator::triggers::answer(&*self.node, &bytes).await,
+            Rpc::Scrub => Box::pin(scrub::answer(&*self.node, &bytes)).await,
+            Rpc::Triggers => {
+                Box::pin(stator_coordinator::triggers::answer(&*self.node, &bytes)).await
+            }
             Rpc::Balance => balance::answer(&*self.node, &bytes),
             Rpc::Held => held::answer(&*self.node, &bytes),
             Rpc::Loads => loads::answer(&*self.node, &bytes),
-            Rpc::Feed => serve::feed(&*self.node, from, bytes).await.encode(),
+            Rpc::Feed => Box::pin(serve::feed(&*self.node, from, bytes)).await.encode(),
             Rpc::Register => {
-                let outcome = self.register(&bytes).await;
+                let outcome = Box::pin(self.register(&bytes)).await;
                 outcome
                     .and_then(|outcome| ControlMessage::Joined(outcome).encode())
                     .unwrap_or_default()
             }
-            Rpc::Operate => admin::serve(&*self.node, from, bytes).await.encode(),
+            Rpc::Operate => Box::pin(admin::serve(&*self.node, from, bytes)).await.encode(),
             // Answered in its order already.
             Rpc::Leave => Bytes::new(),
         }
@@ -183,7 +179,10 @@ impl Answering {
             return serve::write(&*self.node, command, deadline).await;
         }
         let node = Arc::clone(&self.node);
-        self.write_apart(from, async move { serve::write(&*node, command, deadline).await }).await
+        Box::pin(
+            self.write_apart(from, async move { serve::write(&*node, command, deadline).await }),
+        )
+        .await
     }
 
     async fn read(&self, from: NodeId, bytes: Bytes) -> ReadAnswer {
@@ -198,7 +197,7 @@ impl Answering {
             }
             Place::Range(_) | Place::Changes(_) => {
                 let answer = self.walks.work(&from, remaining, self.look_up(part, deadline));
-                answer.await.unwrap_or(ReadAnswer::NotServing(None))
+                Box::pin(answer).await.unwrap_or(ReadAnswer::NotServing(None))
             }
         }
     }

@@ -26,8 +26,8 @@ impl Node {
     pub(crate) fn start_tasks(self: &Arc<Self>, store: OwnStore) {
         // It is called once.
         let _ = self.own_store.set(store);
-        tokio::spawn(Arc::clone(self).run_tasks(Thread::Requests));
-        tokio::spawn(Arc::clone(self).finish_transactions());
+        self.executor.spawn_for_ever(Arc::clone(self).run_tasks(Thread::Requests));
+        self.executor.spawn_for_ever(Arc::clone(self).finish_transactions());
     }
 
     /// Finishes the items of each transaction that was answered here.
@@ -35,7 +35,7 @@ impl Node {
         loop {
             let (finishing, node) =
                 (self.shared().state::<Transactions>().next().await, Arc::clone(&self));
-            tokio::spawn(async move { finishing.run(&*node).await });
+            self.executor.spawn(async move { finishing.run(&*node).await }).detach();
         }
     }
 
@@ -46,7 +46,11 @@ impl Node {
             if self.own_store.get().is_some() || thread == Thread::Upkeep {
                 let wanted = self.view(|view| tasks::wanted(view, thread));
                 for work in wanted.into_iter().filter_map(|task| tasks::start(&self, task)) {
-                    tokio::spawn(work);
+                    if thread == Thread::Requests {
+                        self.executor.spawn_for_ever(work);
+                    } else {
+                        tokio::spawn(work);
+                    }
                 }
             }
             self.changed(LOOK_EVERY).await;

@@ -1,4 +1,4 @@
-//! The queues between the threads under the edge: many may send, one thread receives.
+//! The queues between the threads under the edge: many may send, one thread or task receives.
 //!
 //! Like [`std::sync::mpsc`], whose errors they share, but made for threads that hand work on at once and sleep in
 //! between. There the receiver is woken while the sender still holds the lock that the receiver needs next: on a busy
@@ -8,9 +8,11 @@
 //! Unbounded: see [`super::threads`] for what bounds them. What is not received any more is dropped.
 
 use std::collections::VecDeque;
+use std::future::poll_fn;
 use std::mem;
 use std::sync::mpsc::{RecvTimeoutError, SendError};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use crate::clock;
@@ -19,7 +21,7 @@ use crate::slow::Steps;
 /// A new queue: its two ends. Long waits in it are noted among the `steps` of the thread that receives.
 pub(in crate::node) fn mailbox<T>(steps: Steps) -> (Sender<T>, Receiver<T>) {
     let (waiting, since) = (VecDeque::new(), Duration::ZERO);
-    let queue = Queue { waiting, since, senders: 1, asleep: false, closed: false };
+    let queue = Queue { waiting, since, senders: 1, asleep: false, task: None, closed: false };
     let shared = Arc::new(Shared { queue: Mutex::new(queue), woken: Condvar::new() });
     (Sender(Arc::clone(&shared)), Receiver { taken: VecDeque::new(), shared, steps })
 }
@@ -35,8 +37,9 @@ struct Queue<T> {
     /// When the first of them came.
     since: Duration,
     senders: usize,
-    /// The receiver waits to be woken.
+    /// The receiver waits to be woken, as a thread or as a task.
     asleep: bool,
+    task: Option<Waker>,
     /// There is no receiver any more.
     closed: bool,
 }
@@ -48,11 +51,12 @@ impl<T> Shared<T> {
 
     /// Lets the lock go, then wakes the receiver if it sleeps.
     fn wake(&self, mut queue: MutexGuard<'_, Queue<T>>) {
-        let asleep = mem::take(&mut queue.asleep);
+        let (asleep, task) = (mem::take(&mut queue.asleep), queue.task.take());
         drop(queue);
         if asleep {
             self.woken.notify_one();
         }
+        task.into_iter().for_each(Waker::wake);
     }
 }
 
@@ -122,8 +126,33 @@ impl<T> Receiver<T> {
         }
         let is_over = queue.senders == 0;
         take(queue, &mut self.taken, &self.steps);
-        let none = if is_over { RecvTimeoutError::Disconnected } else { RecvTimeoutError::Timeout };
-        self.taken.pop_front().ok_or(none)
+        self.taken.pop_front().ok_or(none(is_over))
+    }
+
+    /// The same for a task. It always yields once: a task that is never idle must not keep its thread from others.
+    pub(in crate::node) async fn recv(&mut self, limit: Duration) -> Result<T, RecvTimeoutError> {
+        let mut has_yielded = false;
+        let next = poll_fn(|cx| {
+            let is_first = !mem::replace(&mut has_yielded, true);
+            let mut queue = self.shared.lock();
+            let is_over = queue.senders == 0;
+            if self.taken.is_empty() && queue.waiting.is_empty() && !is_over && !limit.is_zero() {
+                queue.task = Some(cx.waker().clone());
+                return Poll::Pending;
+            }
+            drop(queue);
+            if is_first {
+                cx.waker().wake_by_ref();
+                return Poll::Pending;
+            }
+            Poll::Ready(self.next_waiting().ok_or(none(is_over)))
+        });
+        match limit {
+            Duration::ZERO | Duration::MAX => next.await,
+            _ => tokio::time::timeout(limit, next)
+                .await
+                .unwrap_or_else(|_| self.next_waiting().ok_or(none(false))),
+        }
     }
 
     /// The next one, if there is one now.
@@ -133,6 +162,10 @@ impl<T> Receiver<T> {
         }
         self.taken.pop_front()
     }
+}
+
+const fn none(is_over: bool) -> RecvTimeoutError {
+    if is_over { RecvTimeoutError::Disconnected } else { RecvTimeoutError::Timeout }
 }
 
 /// Moves all that waits to `taken`, which is empty.

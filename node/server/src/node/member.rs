@@ -20,7 +20,6 @@ use stator_coordinator::{Settings, leader_of};
 use stator_model::{NodeId, PartitionId, ReplicaId};
 use stator_operation::ServiceInfo;
 use stator_replica::{ChangeLimits, Forming};
-use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinHandle, JoinSet};
 
@@ -33,6 +32,7 @@ use super::membership::{Begun, Host, Membership, Part, Progress, Registration};
 use super::threads::{Incoming, Outgoing, Storing, carry_pieces, fail_stop};
 use super::{Error, Node, Running};
 use crate::config::{Config, Intervals, Repair};
+use crate::executor::Executor;
 use crate::metrics::{Metrics, NodeMetrics};
 use crate::peer::{self, KnownNode, Message, Peers, Security};
 use crate::turns::Apart;
@@ -59,8 +59,7 @@ pub struct Candidate {
     forward: Declined,
     snapshot: mpsc::Receiver<Message>,
     membership: Membership,
-    /// Of the transport.
-    runtime: Handle,
+    executor: Executor,
     repair: Repair,
     changes: ChangeLimits,
     service: ServiceInfo,
@@ -80,7 +79,7 @@ struct Declined {
 
 /// What keeps a node in touch with others; everything ends when it is dropped.
 pub(super) struct Links {
-    peers: Peers,
+    pub(super) peers: Peers,
     _membership: Membership,
     tasks: JoinSet<()>,
     /// Stores snapshots; ends with the tasks.
@@ -98,7 +97,7 @@ impl Drop for Links {
 
 impl Candidate {
     /// Opens what the node has and the peer port, and begins to talk to other nodes. `client` is where the
-    /// client port will be; `runtime` runs the transport and never waits for the store.
+    /// client port will be.
     ///
     /// # Errors
     /// If what is on disk cannot be served, or others cannot be talked to.
@@ -107,7 +106,7 @@ impl Candidate {
         service: ServiceInfo,
         client: SocketAddr,
         listener: TcpListener,
-        runtime: &Handle,
+        executor: &Executor,
         metrics: &Metrics,
     ) -> Result<Self, Error> {
         let metrics = metrics.of_node()?;
@@ -142,6 +141,7 @@ impl Candidate {
             seeds: config.seeds.clone(),
             limits: peer::Limits::default(),
         };
+        let runtime = executor.poller();
         let (peers, inbound) = Peers::start(options, runtime)?;
         let others = Arc::new(Others::new(peers.clone()));
         let initial = config.cluster.initial_nodes.iter().cloned().collect();
@@ -175,7 +175,7 @@ impl Candidate {
             forward,
             snapshot: inbound.lanes.snapshot,
             membership,
-            runtime: runtime.clone(),
+            executor: executor.clone(),
             repair: config.repair,
             audit: Arc::new(config.audit.clone()),
             changes: ChangeLimits {
@@ -210,17 +210,11 @@ impl Candidate {
         }
     }
 
-    /// Rebuilds the replicas and starts the threads. The node serves once [`Node::ready`] returns. `workers`
-    /// may block on the store, and what takes long is done `apart`.
+    /// Rebuilds the replicas and starts the threads. The node serves once [`Node::ready`] returns. What takes long is done `apart`.
     ///
     /// # Errors
     /// If what is on disk cannot be served.
-    pub fn start(
-        self,
-        begun: Begun,
-        workers: &Handle,
-        apart: &Apart,
-    ) -> Result<(Arc<Node>, Running), Error> {
+    pub fn start(self, begun: Begun, apart: &Apart) -> Result<(Arc<Node>, Running), Error> {
         let (nodes, joined) = match begun {
             Begun::Formed(Founding { nodes, .. }) => (nodes, None),
             // Of an earlier life: its log has the replica.
@@ -240,7 +234,8 @@ impl Candidate {
         )?;
         let encryption = parts.cipher.as_ref().map(|cipher| Arc::clone(&cipher.encryption));
         let (id, path) = (self.identity.node, self.dir.as_ref().map(DataDir::path));
-        let (node, threads) = Node::run((id, start), parts, path, self.service, &self.metrics)?;
+        let (node, threads) =
+            Node::run((id, start), (parts, &self.executor), path, self.service, &self.metrics)?;
         let settings = Settings {
             staleness: self.staleness,
             ..self.intervals.applied_to(self.purpose.applied_to(node.settings))
@@ -266,12 +261,11 @@ impl Candidate {
         let (pieces, stored) = std::sync::mpsc::channel();
         let thread = thread::Builder::new().name("snapshots-in".to_owned());
         let storing = Some(thread.spawn(move || storing.run(&stored))?);
-        let mut tasks = JoinSet::new();
-        tasks.spawn_on(carry_pieces(self.snapshot, pieces), &self.runtime);
+        let (mut tasks, poller) = (JoinSet::new(), self.executor.poller());
+        tasks.spawn_on(carry_pieces(self.snapshot, pieces), poller);
         let events = node.events.clone();
-        tasks.spawn_on(incoming.carry(self.raft, events.clone()), &self.runtime);
-        let answering =
-            Answering::new(Arc::clone(&node), self.others, workers.clone(), apart.clone());
+        tasks.spawn_on(incoming.carry(self.raft, events.clone()), poller);
+        let answering = Answering::new(Arc::clone(&node), self.others, apart.clone());
         let Declined { lane, stop } = self.forward;
         // Its task ends with this.
         drop(stop);
@@ -280,9 +274,9 @@ impl Candidate {
                 answering.run(lane).await;
             }
         };
-        tasks.spawn_on(answer, &self.runtime);
-        tasks.spawn_on(follow_nodes(Arc::clone(&node), peers.clone()), &self.runtime);
-        tasks.spawn_on(introduce(Arc::clone(&node), self.report), &self.runtime);
+        tasks.spawn_on(answer, poller);
+        tasks.spawn_on(follow_nodes(Arc::clone(&node), peers.clone()), poller);
+        tasks.spawn_on(introduce(Arc::clone(&node), self.report), poller);
         let links = Some(Links { peers, _membership: self.membership, tasks, storing });
         let background = Background::start(&node)?;
         Ok((node, Running { events, threads, background, links, _dir: self.dir }))

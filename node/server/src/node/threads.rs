@@ -1,4 +1,4 @@
-//! The threads under the edge, and the queues between them.
+//! The threads under the edge, and the queues between them. `core` and `apply` are tasks of the [executor](crate::executor).
 //!
 //! ```text
 //!  edge ──► core ──► log ──► core          one synced batch of every group's records
@@ -11,7 +11,7 @@
 //! Where there are other nodes, core and log hand messages to the transport, which never waits; what comes from
 //! there is an event of the core, and so is the passing of time. Snapshots have threads of their own.
 //!
-//! Each thread owns its part and says what it did as an event of the core. Queues are unbounded in
+//! Each owns its part and says what it did as an event of the core. Queues are unbounded in
 //! type and bounded in fact: the edge admits a bounded number of requests, the core a bounded number
 //! of bytes a group, and everything else follows from those. Any failure to write or sync ends the
 //! process: what the disk holds is known again only after a start.
@@ -52,6 +52,7 @@ use self::sweep::SweepLoop;
 use super::Space;
 use super::encryption::LogCipher;
 use super::mailbox::{Sender, mailbox};
+use crate::executor::Executor;
 use crate::metrics::NodeMetrics;
 
 /// The newest picture of catalog and replicas. Whatever waits is notified of each newer one.
@@ -164,6 +165,7 @@ pub(super) fn describe(error: &dyn Error) -> String {
 /// If the system has no thread to give.
 pub(super) fn start(
     parts: Parts,
+    executor: &Executor,
     space: Arc<Space>,
     metrics: &NodeMetrics,
 ) -> std::io::Result<(Sender<Event>, Arc<Picture>, Threads)> {
@@ -209,7 +211,7 @@ pub(super) fn start(
         replica: metrics.replica.clone(),
         steps: steps("apply"),
     };
-    spawn("apply", Box::new(move || apply_loop.run()))?;
+    executor.spawn_vital(apply_loop.run()).detach();
     let sweep_loop = SweepLoop {
         engine: Arc::clone(&engine),
         space: Arc::clone(&space),
@@ -253,12 +255,12 @@ pub(super) fn start(
         metrics: metrics.replica.clone(),
         steps: steps("core"),
     };
-    spawn("core", Box::new(move || core_loop.run()))?;
+    executor.spawn_vital(core_loop.run()).detach();
     Ok((events, picture, Threads { handles }))
 }
 
 impl Threads {
-    /// Waits for all threads; they end once the core was sent [`Event::Stop`].
+    /// Waits for all threads; they end after the core and the applier, once the core was sent [`Event::Stop`].
     pub(super) fn join(self) {
         for handle in self.handles {
             // A thread that panicked has ended the process already.

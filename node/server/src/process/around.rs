@@ -1,9 +1,9 @@
 //! What every node has around it: its ports, its runtimes, what an operator sees of it.
 
 use std::future::Future;
-use std::io;
 use std::net::{self, SocketAddr};
 use std::sync::Arc;
+use std::thread;
 use std::time::Duration;
 
 use rustix::process::{Resource, getrlimit, setrlimit};
@@ -15,7 +15,10 @@ use crate::admin::{self, Admin, Health, Phase};
 use crate::clock;
 use crate::config::ClientTls;
 use crate::edge::{self, Certificate, Edge, Limits, Listener, Port, Service};
+use crate::executor::{Executor, ExecutorThreads};
 use crate::metrics::Metrics;
+use crate::node::Running;
+use crate::peer::Peers;
 use crate::priority::give_way;
 use crate::turns::{Apart, threads, threads_apart};
 
@@ -117,6 +120,7 @@ impl Open {
     pub(super) async fn serve<S: Service>(
         self,
         edge: Arc<Edge<S>>,
+        executor: &Executor,
         mut signal: FirstSignal,
         leave: impl Future<Output = ()>,
     ) -> (Stopped, Admin) {
@@ -132,7 +136,7 @@ impl Open {
             tokio::time::sleep(delay).await;
             leave.await;
         };
-        let cut_off = edge.serve(listener, stop).await;
+        let cut_off = edge.serve(listener, executor, stop).await;
         let finished = stopped.finished.saturating_sub(cut_off);
         (Stopped { cut_off, finished, ..stopped }, admin)
     }
@@ -153,42 +157,36 @@ pub(super) fn listen((option, address): Named) -> Result<net::TcpListener, Start
 
 /// The threads that answer requests.
 pub(super) struct Workers {
-    /// Of the client ports.
-    pub(super) edge: Runtime,
+    pub(super) executor: ExecutorThreads,
     /// For what takes long, and its threads.
     pub(super) apart: Apart,
     threads_apart: Runtime,
 }
 
 impl Workers {
-    /// Those of so many nodes. Reads of the store block them, hence so many.
+    /// Those of so many nodes.
     pub(super) fn start(nodes: usize) -> Result<Self, StartError> {
-        let edge = edge::runtime(nodes * threads()).map_err(StartError::Threads)?;
-        let mut apart = builder("apart", threads_apart());
+        let executor = ExecutorThreads::start(nodes, threads()).map_err(StartError::Threads)?;
+        let mut apart = Builder::new_multi_thread();
+        apart.worker_threads(threads_apart()).thread_name("apart").enable_all();
         let apart = apart.on_thread_start(give_way).build().map_err(StartError::Threads)?;
-        Ok(Self { edge, apart: Apart::new(apart.handle().clone()), threads_apart: apart })
+        Ok(Self { executor, apart: Apart::new(apart.handle().clone()), threads_apart: apart })
     }
 
-    /// Ends them, and with them whatever still runs there.
-    pub(super) fn abandon(self) {
-        abandon(self.edge);
-        abandon(self.threads_apart);
+    /// Ends the requests that were cut off, then these nodes, then the threads.
+    pub(super) fn stop(self, nodes: Vec<Running>) {
+        self.executor.suspend_requests();
+        self.threads_apart.shutdown_timeout(ABANDON_TIME);
+        // In one step of the poller: no node is left to miss the others.
+        let peers: Vec<_> = nodes.iter().filter_map(Running::peers).cloned().collect();
+        let disconnect = async move { peers.iter().for_each(Peers::stop) };
+        let _ = self.executor.block_on(self.executor.poller().spawn(disconnect));
+        thread::scope(|scope| {
+            for node in nodes {
+                scope.spawn(move || node.stop());
+            }
+        });
     }
-}
-
-pub(super) fn runtime(name: &str, threads: usize) -> io::Result<Runtime> {
-    builder(name, threads).build()
-}
-
-fn builder(name: &str, threads: usize) -> Builder {
-    let mut builder = Builder::new_multi_thread();
-    builder.worker_threads(threads).thread_name(name).enable_all();
-    builder
-}
-
-/// Ends a runtime, and with it whatever still runs there.
-pub(super) fn abandon(runtime: Runtime) {
-    runtime.shutdown_timeout(ABANDON_TIME);
 }
 
 /// Lets the process open as many files as it is allowed to. Returns how many that are.

@@ -1,28 +1,25 @@
 //! Nodes of several: one of them (`stator-node serve`), or all in one process (`stator-node dev --nodes`).
 //!
 //! Nodes of one process live side by side: all wait for their cluster, then all rebuild their replicas, then all
-//! serve, until one signal ends all. They share the threads that answer clients, as many for each as one alone has, and
-//! those that carry messages, which need not be more for more nodes. Ports, metrics, limits, disks and threads below
-//! the edge are each node's own.
+//! serve, until one signal ends all. They share one executor. Ports, metrics, limits, disks and all other threads are each node's own.
 
 use std::net::TcpListener;
 use std::sync::Arc;
-use std::thread;
 use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
 use stator_admin::api::{Membership, Throughput};
 use stator_operation::ServiceInfo;
 use stator_operation::TableKeys;
-use tokio::runtime::Handle;
 
-use super::around::{Around, Open, Workers, abandon, listen, runtime};
+use super::around::{Around, Open, Workers, listen};
 use super::signals::first_signal;
 use super::{StartError, println, set_throughput};
 use crate::at_once::AtOnce;
 use crate::cli::Serve;
 use crate::config::{self, Config};
 use crate::edge::Edge;
+use crate::executor::Executor;
 use crate::greeting::{greeting_of_member, place};
 use crate::manifests::Manifests;
 use crate::node::member::Candidate;
@@ -34,8 +31,6 @@ use crate::{admin, clock};
 
 /// How long a node waits for partitions without a leader before it serves the others.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// Threads of the transport: it moves bytes and never waits for a disk.
-const PEER_THREADS: usize = 1;
 
 /// A node that is to start.
 pub(super) struct Site {
@@ -107,14 +102,13 @@ pub(super) fn run(
     let Some(first) = sites.first() else { return Ok(()) };
     // Others may be waited for without end, and a signal must end this process well meanwhile.
     let signal = first_signal(&first.around.admin).map_err(StartError::Threads)?;
-    let (workers, peers) =
-        (Workers::start(sites.len())?, runtime("peer", PEER_THREADS).map_err(StartError::Threads)?);
+    let workers = Workers::start(sites.len())?;
     let members: Result<Vec<_>, _> =
-        sites.into_iter().map(|site| Member::open(site, peers.handle())).collect();
+        sites.into_iter().map(|site| Member::open(site, &workers.executor)).collect();
     let mut members = members?;
 
     let mut stopped = signal.clone();
-    let begun = workers.edge.block_on(async {
+    let begun = workers.executor.block_on(async {
         tokio::select! {
             begun = try_join_all(members.iter_mut().map(Member::begun)) => begun.map(Some),
             signal = stopped.wait() => {
@@ -124,22 +118,20 @@ pub(super) fn run(
         }
     })?;
     let Some(begun) = begun else {
-        drop(members);
-        abandon(peers);
         return Ok(());
     };
     let (mut nodes, mut running, mut arounds) = (Vec::new(), Vec::new(), Vec::new());
     for (Member { config, clients, around, candidate }, begun) in members.into_iter().zip(begun) {
         let waits = Some("its replicas wait for their leaders".to_owned());
         around.health.waits_for(Membership { waits_for: waits, namesake: None });
-        let (node, threads) = candidate.start(begun, workers.edge.handle(), &workers.apart)?;
+        let (node, threads) = candidate.start(begun, &workers.apart)?;
         around.admin.introduce(&node);
         nodes.push(node);
         running.push(threads);
         arounds.push((config, clients, around));
     }
 
-    let served: Result<_, StartError> = workers.edge.block_on(async {
+    let served: Result<_, StartError> = workers.executor.block_on(async {
         let ready = async {
             join_all(nodes.iter().map(|node| node.ready_within(PATIENCE))).await;
             manifests.apply(&nodes).await;
@@ -182,10 +174,10 @@ pub(super) fn run(
         println(&greet(&open));
         let all = nodes.clone();
         nodes.iter().for_each(|node| node.start_tasks(store.clone()));
-        tokio::spawn(async move { manifests.follow(&all).await });
+        workers.executor.spawn_for_ever(async move { manifests.follow(&all).await });
         let serving = open.into_iter().zip(edges).map(|(open, edge)| {
             let node = Arc::clone(edge.service().node());
-            open.serve(edge, signal.clone(), leave(node, nodes.len()))
+            open.serve(edge, &workers.executor, signal.clone(), leave(node, nodes.len()))
         });
         let stopped = join_all(serving).await;
         if let [node] = nodes.as_slice() {
@@ -194,15 +186,7 @@ pub(super) fn run(
         Ok(stopped)
     });
     drop(nodes);
-    // Requests that were cut off go with it.
-    workers.abandon();
-    // All at once: none of them is left to miss the others.
-    abandon(peers);
-    thread::scope(|scope| {
-        for running in running {
-            scope.spawn(move || running.stop());
-        }
-    });
+    workers.stop(running);
     for (stopped, _admin) in served? {
         stopped.log();
     }
@@ -218,7 +202,7 @@ async fn leave(node: Arc<Node>, ending: usize) {
 
 impl Member {
     /// Opens what the node has, and starts its peer transport.
-    fn open(site: Site, peers: &Handle) -> Result<Self, StartError> {
+    fn open(site: Site, executor: &Executor) -> Result<Self, StartError> {
         let Site { config, around, peer, clients, .. } = site;
         let (version, node) = (env!("CARGO_PKG_VERSION"), &config.node.name);
         let data = place(&config.data);
@@ -237,7 +221,7 @@ impl Member {
         };
         let client = around.port.address().map_err(StartError::Threads)?;
         let mut candidate =
-            Candidate::open(&config, service, client, peer, peers, &around.metrics)?;
+            Candidate::open(&config, service, client, peer, executor, &around.metrics)?;
         if let Clients::Any { .. } = clients {
             candidate.purpose = node::Purpose::Development;
         }

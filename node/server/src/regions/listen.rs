@@ -66,8 +66,9 @@ async fn serve(listener: TcpListener, node: Arc<Node>, tls: Option<Arc<Tls>>) {
             tokio::time::sleep(ACCEPT_PAUSE).await;
             continue;
         };
-        let (node, tls, place) = (Arc::clone(&node), tls.clone(), places.take().await);
-        tokio::spawn(async move {
+        let (executor, node) = (node.executor(), Arc::clone(&node));
+        let (tls, place) = (tls.clone(), places.take().await);
+        executor.spawn_for_ever(async move {
             tokio::select! {
                 Err(error) = converse(stream, &node, tls.as_deref(), &place) => {
                     tracing::debug!(%error, "a connection of another region has ended");

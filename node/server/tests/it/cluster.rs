@@ -8,6 +8,7 @@ use stator_operation::{Operation, Request, ServiceInfo};
 use stator_protocol::{ApiError, ErrorCode};
 use stator_server::config::Config;
 use stator_server::edge::{Apart, Sent, Service};
+use stator_server::executor::ExecutorThreads;
 use stator_server::metrics::Metrics;
 use stator_server::node::member::Candidate;
 use stator_server::node::{Node, Running};
@@ -31,14 +32,8 @@ pub(crate) struct Cluster {
     places: Vec<Place>,
     /// What configurations say beyond what they must.
     more: &'static str,
-    /// May block on the store.
-    workers: Runtime,
-    peers: Runtime,
-}
-
-fn runtime(threads: usize) -> Runtime {
-    let mut runtime = tokio::runtime::Builder::new_multi_thread();
-    runtime.worker_threads(threads).enable_all().build().expect("threads")
+    executor: ExecutorThreads,
+    apart: Runtime,
 }
 
 impl Place {
@@ -56,7 +51,8 @@ impl Cluster {
     /// A cluster whose configurations say this beyond what they must.
     pub(crate) fn configured(more: &'static str) -> Self {
         let places = (0..3).map(|_| Place::new()).collect();
-        let mut cluster = Self { places, more, workers: runtime(8), peers: runtime(2) };
+        let executor = ExecutorThreads::start(5, 2).expect("threads");
+        let mut cluster = Self { places, more, executor, apart: Runtime::new().expect("threads") };
         cluster.start_again(&[0, 1, 2]);
         cluster
     }
@@ -108,24 +104,23 @@ seeds: [{}]
             };
             let metrics = Metrics::new().expect("names differ");
             let client = config.listen.client;
-            let peers = self.peers.handle();
-            let candidate = Candidate::open(&config, service, client, listener, peers, &metrics)
-                .expect("opens");
+            let candidate =
+                Candidate::open(&config, service, client, listener, &self.executor, &metrics)
+                    .expect("opens");
             (candidate, metrics)
         };
         let candidates: Vec<_> = which.iter().map(open).collect();
         for (at, (mut candidate, metrics)) in which.iter().zip(candidates) {
             let begun = async { timeout(PATIENCE, candidate.begun(|_| ())).await };
-            let begun = self.workers.block_on(begun).expect("in time").expect("becomes a member");
-            let threads = self.workers.handle();
-            let started =
-                candidate.start(begun, threads, &Apart::new(threads.clone())).expect("starts");
+            let begun = self.executor.block_on(begun).expect("in time").expect("becomes a member");
+            let apart = Apart::new(self.apart.handle().clone());
+            let started = candidate.start(begun, &apart).expect("starts");
             let place = self.place_mut(*at);
             (place.running, place.metrics) = (Some(started), Some(metrics));
         }
         for at in which {
             let ready = async { timeout(PATIENCE, self.node(*at).ready()).await };
-            self.workers.block_on(ready).expect("serves in time");
+            self.executor.block_on(ready).expect("serves in time");
         }
     }
 
@@ -141,7 +136,7 @@ seeds: [{}]
     /// Ends a node as a signal would.
     pub(crate) fn stop(&mut self, at: usize) {
         let (node, running) = self.place_mut(at).running.take().expect("runs");
-        self.workers.block_on(node.hand_over());
+        self.executor.block_on(node.hand_over());
         drop(node);
         running.stop();
         // The thread that answered last may still be closing the store.
@@ -158,7 +153,7 @@ seeds: [{}]
     ) -> Result<String, ApiError> {
         let sent = Sent::new(operation, body.as_bytes());
         let request = Request::parse(operation, sent.body).expect("is valid");
-        let reply = self.workers.block_on(self.node(at).call(request, sent))?;
+        let reply = self.executor.block_on(self.node(at).call(request, sent))?;
         Ok(String::from_utf8(reply.to_body()).expect("is text"))
     }
 

@@ -11,9 +11,9 @@ use stator_operation::{Operation, Request, ServiceInfo};
 use stator_protocol::{ApiError, ErrorCode};
 use stator_server::cli::Storage;
 use stator_server::edge::{Sent, Service};
+use stator_server::executor::ExecutorThreads;
 use stator_server::metrics::Metrics;
 use stator_server::node::{Node, Options, Running};
-use tokio::runtime::Runtime;
 
 use crate::support::eventually;
 
@@ -28,7 +28,7 @@ const DIRECTORY: &str = "STATOR_TEST_DIRECTORY";
 struct Living {
     node: Arc<Node>,
     running: Running,
-    runtime: Runtime,
+    executor: ExecutorThreads,
 }
 
 impl Living {
@@ -40,19 +40,19 @@ impl Living {
         };
         let options = Options::new(Storage::Directory(directory.to_owned()), service);
         let (options, mut started) = (Options { segment_bytes: SEGMENT, ..options }, None);
+        let executor = ExecutorThreads::start(1, 2).expect("threads");
         // A process that another test starts holds the lock of the last life until it runs its program.
         eventually("the directory is not locked", || {
-            let start = Node::start(options.clone(), &Metrics::new().expect("names differ"));
+            let start =
+                Node::start(options.clone(), &executor, &Metrics::new().expect("names differ"));
             let is_locked =
                 start.as_ref().is_err_and(|it| it.to_string().contains("in use by another"));
             started = Some(start);
             !is_locked
         });
         let (node, running) = started.expect("it was tried").expect("starts");
-        let runtime =
-            tokio::runtime::Builder::new_current_thread().enable_all().build().expect("threads");
-        runtime.block_on(node.ready());
-        Self { node, running, runtime }
+        executor.block_on(node.ready());
+        Self { node, running, executor }
     }
 
     /// Stops the node and closes its store.
@@ -64,7 +64,7 @@ impl Living {
     fn ask(&self, operation: Operation, body: &str) -> Result<String, ApiError> {
         let sent = Sent::new(operation, body.as_bytes());
         let request = Request::parse(operation, sent.body).expect("is valid");
-        let reply = self.runtime.block_on(self.node.call(request, sent))?;
+        let reply = self.executor.block_on(self.node.call(request, sent))?;
         Ok(String::from_utf8(reply.to_body()).expect("is text"))
     }
 

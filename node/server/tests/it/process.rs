@@ -158,7 +158,7 @@ fn either_signal_ends_it_well() {
     }
 }
 
-/// A flush takes milliseconds at a stretch, and a request passes through four threads.
+/// A flush takes milliseconds at a stretch, and no request should wait for that.
 #[test]
 fn threads_of_the_store_give_way_to_those_that_requests_pass_through() {
     let directory = tempfile::tempdir().expect("a directory");
@@ -174,7 +174,7 @@ fn threads_of_the_store_give_way_to_those_that_requests_pass_through() {
         niceness.insert(name.to_owned(), nice);
     }
     let of = |name: &str| *niceness.get(name).unwrap_or_else(|| panic!("{name}: {niceness:?}"));
-    for name in ["core", "log", "apply", "edge"] {
+    for name in ["log", "edge"] {
         assert!(of("fjall:worker") > of(name), "{name}: {niceness:?}");
     }
 }

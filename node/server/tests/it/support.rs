@@ -11,7 +11,8 @@ use stator_catalog::AccessKey;
 use stator_operation::{Operation, Reply, Request};
 use stator_protocol::ApiError;
 use stator_server::clock;
-use stator_server::edge::{self, Apart, Edge, Limits, Port, Sent, Service};
+use stator_server::edge::{Apart, Edge, Limits, Port, Sent, Service};
+use stator_server::executor::ExecutorThreads;
 use stator_server::metrics::Metrics;
 use tokio::runtime::Runtime;
 use tokio::sync::{Semaphore, oneshot};
@@ -109,7 +110,8 @@ pub(crate) struct Server {
     pub(crate) address: SocketAddr,
     pub(crate) metrics: Arc<Metrics>,
     calls: Arc<(Mutex<Calls>, Condvar)>,
-    runtime: Runtime,
+    executor: ExecutorThreads,
+    _apart: Runtime,
     stop: Option<oneshot::Sender<()>>,
     cut_off: Option<oneshot::Receiver<usize>>,
 }
@@ -134,7 +136,8 @@ impl Server {
         limits: Limits,
         change: impl FnOnce(Edge<Double>) -> Edge<Double>,
     ) -> Self {
-        let runtime = edge::runtime(limits.threads.max(2)).expect("threads");
+        let executor = ExecutorThreads::start(1, limits.threads.max(2)).expect("threads");
+        let apart = Runtime::new().expect("threads");
         let metrics = Arc::new(Metrics::new().expect("names differ"));
         let calls = Arc::new((Mutex::new(Calls::default()), Condvar::new()));
         let double = Double { script, calls: Arc::clone(&calls) };
@@ -143,21 +146,30 @@ impl Server {
             "us-east-1",
             limits,
             Arc::clone(&metrics),
-            Apart::new(runtime.handle().clone()),
+            Apart::new(apart.handle().clone()),
         );
         let edge = Arc::new(change(edge));
         let port = Port::take(([127, 0, 0, 1], 0).into()).expect("a free port");
-        let listener = runtime.block_on(async { port.listen() }).expect("nobody else has it");
+        let listener = executor.block_on(async { port.listen() }).expect("nobody else has it");
         let address = listener.local_addr().expect("bound");
         let (stop, stopped) = oneshot::channel();
         let (report, cut_off) = oneshot::channel();
-        runtime.spawn(async move {
+        let of_edge = executor.clone();
+        executor.poller().spawn(async move {
             let stop = async {
                 let _ = stopped.await;
             };
-            let _ = report.send(edge.serve(listener, stop).await);
+            let _ = report.send(edge.serve(listener, &of_edge, stop).await);
         });
-        Self { address, metrics, calls, runtime, stop: Some(stop), cut_off: Some(cut_off) }
+        Self {
+            address,
+            metrics,
+            calls,
+            executor,
+            _apart: apart,
+            stop: Some(stop),
+            cut_off: Some(cut_off),
+        }
     }
 
     pub(crate) fn connect(&self) -> Client {
@@ -199,7 +211,7 @@ impl Server {
     pub(crate) fn await_stop(mut self) -> usize {
         let cut_off = self.cut_off.take().expect("awaited once");
         let wait = async { tokio::time::timeout(PATIENCE, cut_off).await };
-        self.runtime.block_on(wait).expect("stops in time").expect("does not panic")
+        self.executor.block_on(wait).expect("stops in time").expect("does not panic")
     }
 }
 

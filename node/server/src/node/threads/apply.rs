@@ -1,4 +1,4 @@
-//! The thread that carries committed entries into the store.
+//! The task that carries committed entries into the store.
 
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
@@ -6,17 +6,18 @@ use std::time::Duration;
 use stator_replica::{Applied, Applier, ApplyTask, Event, Pace};
 
 use super::fail_stop;
-use crate::clock;
 use crate::metrics::{ReplicaMetrics, StoreMetrics};
 use crate::node::mailbox::{Receiver, Sender};
 use crate::slow::Steps;
+use crate::turns::LARGE;
+use crate::{clock, executor};
 
 /// How often a keyspace that was skipped is looked at again: the store has nothing to wait on.
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
 /// How long to wait when nothing is left to do: until there is.
 const FOR_EVER: Duration = Duration::MAX;
 
-/// The thread that applies. Ends once the core has ended and all that it handed out is applied.
+/// The task that applies. Ends once the core has ended and all that it handed out is applied.
 pub(super) struct ApplyLoop {
     pub(super) applier: Applier,
     pub(super) inbox: Receiver<Vec<ApplyTask>>,
@@ -29,9 +30,9 @@ pub(super) struct ApplyLoop {
 }
 
 impl ApplyLoop {
-    pub(super) fn run(mut self) {
+    pub(super) async fn run(mut self) {
         let mut wait = FOR_EVER;
-        while self.receive(wait) {
+        while self.receive(wait).await {
             let committed = self.round(Pace::Considerate);
             wait = match (self.applier.is_idle(), committed) {
                 (true, _) => FOR_EVER,
@@ -47,9 +48,9 @@ impl ApplyLoop {
     }
 
     /// Takes in what there is, and waits for it if need be; `false` once the core has ended.
-    fn receive(&mut self, wait: Duration) -> bool {
+    async fn receive(&mut self, wait: Duration) -> bool {
         let now = clock::running();
-        match self.inbox.recv_timeout(wait) {
+        match self.inbox.recv(wait).await {
             Ok(tasks) => self.applier.push(tasks, now),
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => return false,
@@ -65,6 +66,9 @@ impl ApplyLoop {
 
     /// Returns whether anything was committed.
     fn round(&mut self, pace: Pace) -> bool {
+        if self.applier.waiting_bytes() > LARGE as u64 {
+            executor::relieve();
+        }
         let began = clock::running();
         match self.applier.apply(began, pace) {
             Ok(round) => {

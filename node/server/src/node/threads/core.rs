@@ -1,4 +1,4 @@
-//! The thread that owns the core.
+//! The task that owns the core.
 
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -18,7 +18,7 @@ use crate::slow::Steps;
 /// Events that the core takes in before it flushes, at most.
 const EVENTS_A_FLUSH: usize = 4096;
 
-/// The thread. It ends with [`Event::Stop`].
+/// The task. It ends with [`Event::Stop`].
 pub(super) struct CoreLoop {
     pub(super) core: Core,
     pub(super) inbox: Receiver<Event>,
@@ -46,7 +46,7 @@ pub(super) struct Queues {
 }
 
 impl CoreLoop {
-    pub(super) fn run(mut self) {
+    pub(super) async fn run(mut self) {
         // When the next tick is due; `None` while no group has other members.
         let mut tick: Option<Duration> = None;
         loop {
@@ -61,7 +61,7 @@ impl CoreLoop {
             }
             self.hand_out(output);
             self.steps.ended("work", now.running);
-            if !self.take_in(tick) {
+            if !self.take_in(tick).await {
                 return;
             }
             if let Some(due) = tick {
@@ -77,13 +77,13 @@ impl CoreLoop {
     }
 
     /// Waits for events and takes in those that are there; `false` once the node stops.
-    fn take_in(&mut self, tick: Option<Duration>) -> bool {
+    async fn take_in(&mut self, tick: Option<Duration>) -> bool {
         let wait = match tick {
             _ if self.core.has_more() => Duration::ZERO,
             Some(due) => due.saturating_sub(clock::running()),
             None => Duration::MAX,
         };
-        let mut next = match self.inbox.recv_timeout(wait) {
+        let mut next = match self.inbox.recv(wait).await {
             Ok(event) => Some(event),
             Err(RecvTimeoutError::Timeout) => return true,
             Err(RecvTimeoutError::Disconnected) => return false,
