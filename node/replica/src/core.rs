@@ -383,7 +383,7 @@ impl Core {
                 self.picture.replica_changed(*partition);
             }
             if replica.machine.has_queued() {
-                // The group is full, and what is left waits for commits; or it has looked at much, or the log task is full.
+                // The group is full or gathers, and what is left waits for commits; or it has looked at much, or the log task is full.
                 turns.again(*partition, replica.machine.has_had_its_turn() || room == 0);
                 if !had_room {
                     turns.found_no_room(*partition);
@@ -414,6 +414,11 @@ impl Replica {
     fn propose(&mut self, now: Now, room: &mut u64) -> Result<(), Fault> {
         let mut fault = Ok(());
         self.machine.begin_turn();
+        if let Machine::Table(table) = &self.machine
+            && self.group.gathers(table.queued_writes(), now.running)
+        {
+            return fault;
+        }
         while *room > 0
             && self.group.may_evaluate()
             && !self.group.is_full()
@@ -430,7 +435,7 @@ impl Replica {
                 continue;
             }
             let before = self.group.under_way_bytes();
-            match self.group.propose(std::mem::take(&mut draft.writes)) {
+            match self.group.propose(std::mem::take(&mut draft.writes), now.running) {
                 Ok(index) => {
                     *room = room.saturating_sub(self.group.under_way_bytes() - before);
                     let deferred = self.machine.proposed(index, draft);

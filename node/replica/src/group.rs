@@ -229,6 +229,12 @@ impl Group {
         self.under_way_bytes() >= MAX_UNDER_WAY_BYTES
     }
 
+    /// Whether so many queued writes should wait for more. With one voter, the pace of the log is enough.
+    pub(crate) fn gathers(&self, queued: usize, now: Duration) -> bool {
+        !self.is_sole_voter()
+            && self.serving().is_some_and(|it| it.proposals.gathers(queued, self.committed(), now))
+    }
+
     /// Bytes of entries that were proposed here and are not applied.
     pub(crate) fn under_way_bytes(&self) -> u64 {
         self.leadership.as_ref().map_or(0, |leadership| leadership.proposals.bytes())
@@ -307,7 +313,11 @@ impl Group {
     ///
     /// # Errors
     /// If it cannot be: nothing was proposed.
-    pub(crate) fn propose(&mut self, writes: WriteSet) -> Result<LogIndex, NotProposed> {
+    pub(crate) fn propose(
+        &mut self,
+        writes: WriteSet,
+        now: Duration,
+    ) -> Result<LogIndex, NotProposed> {
         // Otherwise raft would forward it to the leader, and report that it was proposed.
         let leadership = self.leadership.as_mut().filter(|it| it.is_current(&self.raft));
         let Some(leadership) = leadership else { return Err(NotProposed::Dropped) };
@@ -326,7 +336,7 @@ impl Group {
         if let Some(split) = writes.split() {
             leadership.split = Some((index, split.border.clone()));
         }
-        leadership.proposals.push(index, bytes, writes);
+        leadership.proposals.push(index, bytes, writes, now);
         Ok(index)
     }
 

@@ -200,6 +200,10 @@ impl TableMachine {
         self.looked_at = 0;
     }
 
+    pub(crate) fn queued_writes(&self) -> usize {
+        self.queue.len()
+    }
+
     pub(super) fn has_queued(&self) -> bool {
         !self.queue.is_empty() || !self.feeds.is_empty() || !self.upkeep.is_empty()
     }

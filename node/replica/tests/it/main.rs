@@ -10,6 +10,7 @@ mod snapshots;
 mod trio;
 
 mod archive;
+mod batches;
 mod clocks;
 mod deleted;
 mod evaluation;
