@@ -57,6 +57,20 @@ pub enum ApplyTask {
     },
 }
 
+impl ApplyTask {
+    /// Whether it has only plain writes of a table's follower. No answer, election or split waits for those.
+    pub fn can_wait(&self) -> bool {
+        let Self::Entries { handle, entries } = self else { return false };
+        let is_plain =
+            |writes: &WriteSet| writes.split().is_none() && writes.next_version().is_none();
+        !handle.is_serving()
+            && handle.partition() != PartitionId::CATALOG
+            && entries
+                .iter()
+                .all(|entry| entry.deferred.is_empty() && entry.writes().is_some_and(is_plain))
+    }
+}
+
 /// A committed entry and the answers that wait for it.
 pub struct CommittedEntry {
     pub(crate) index: LogIndex,

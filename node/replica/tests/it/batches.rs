@@ -38,3 +38,20 @@ fn a_busy_group_gathers_as_many_writes_as_are_uncommitted() {
 fn writes_do_not_wait_for_a_distant_follower() {
     assert_eq!(proposals(&[10, 1, 1], Duration::from_millis(3)), [true, false, true]);
 }
+
+#[test]
+fn only_a_follower_may_apply_a_write_later() {
+    let mut trio = Trio::with_table();
+    let (leader, [follower, _]) = trio.roles();
+    // Each append carries the commit of the one before.
+    for value in 0..6 {
+        trio.members[leader].put("k", &value.to_string());
+        for at in 0..3 {
+            trio.flush(at);
+            trio.sync(at);
+        }
+        trio.deliver_all();
+    }
+    let can_wait = |at: usize| trio.members[at].apply_tasks.back().unwrap().can_wait();
+    assert_eq!([leader, follower].map(can_wait), [false, true]);
+}

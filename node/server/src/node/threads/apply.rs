@@ -14,6 +14,8 @@ use crate::{clock, executor};
 
 /// How often a keyspace that was skipped is looked at again: the store has nothing to wait on.
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
+/// For so long after a round, entries that [can wait](ApplyTask::can_wait) are gathered: each round has a cost of its own.
+const GATHER_TIME: Duration = Duration::from_millis(5);
 /// How long to wait when nothing is left to do: until there is.
 const FOR_EVER: Duration = Duration::MAX;
 
@@ -31,9 +33,16 @@ pub(super) struct ApplyLoop {
 
 impl ApplyLoop {
     pub(super) async fn run(mut self) {
-        let mut wait = FOR_EVER;
-        while self.receive(wait).await {
+        let (mut wait, mut gathers_until) = (FOR_EVER, Duration::ZERO);
+        while let Some(can_wait) = self.receive(wait).await {
+            let now = clock::running();
+            if can_wait && now < gathers_until && !self.has_much() {
+                // Longer than is left: as a rule the next entry ends it, and no thread is woken for a timer.
+                wait = 2 * GATHER_TIME;
+                continue;
+            }
             let committed = self.round(Pace::Considerate);
+            gathers_until = if self.applier.is_idle() { now + GATHER_TIME } else { now };
             wait = match (self.applier.is_idle(), committed) {
                 (true, _) => FOR_EVER,
                 (false, true) => Duration::ZERO,
@@ -47,26 +56,32 @@ impl ApplyLoop {
         drop(self.persist);
     }
 
-    /// Takes in what there is, and waits for it if need be; `false` once the core has ended.
-    async fn receive(&mut self, wait: Duration) -> bool {
+    /// Takes in what there is, and waits for it if need be. Returns whether all of it can wait; `None` once the core has ended.
+    async fn receive(&mut self, wait: Duration) -> Option<bool> {
         let now = clock::running();
-        match self.inbox.recv(wait).await {
-            Ok(tasks) => self.applier.push(tasks, now),
-            Err(RecvTimeoutError::Timeout) => {}
-            Err(RecvTimeoutError::Disconnected) => return false,
-        }
+        let first = match self.inbox.recv(wait).await {
+            Ok(tasks) => Some(tasks),
+            Err(RecvTimeoutError::Timeout) => None,
+            Err(RecvTimeoutError::Disconnected) => return None,
+        };
         if wait == LOOK_AGAIN {
             self.steps.ended("backlog", now);
         }
-        while let Some(tasks) = self.inbox.next_waiting() {
+        let mut can_wait = true;
+        for tasks in first.into_iter().chain(std::iter::from_fn(|| self.inbox.next_waiting())) {
+            can_wait &= tasks.iter().all(ApplyTask::can_wait);
             self.applier.push(tasks, now);
         }
-        true
+        Some(can_wait)
+    }
+
+    fn has_much(&self) -> bool {
+        self.applier.waiting_bytes() > LARGE as u64
     }
 
     /// Returns whether anything was committed.
     fn round(&mut self, pace: Pace) -> bool {
-        if self.applier.waiting_bytes() > LARGE as u64 {
+        if self.has_much() {
             executor::relieve();
         }
         let began = clock::running();
