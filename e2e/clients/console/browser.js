@@ -22,6 +22,8 @@ page.setDefaultTimeout(60_000);
 
 const errors = [];
 page.on("pageerror", (error) => errors.push(error.stack));
+// Chromium cancels requests whenever the machine gains or loses an address, and the page stays blank.
+page.on("requestfailed", (request) => /NETWORK_CHANGED/.test(request.failure().errorText) && errors.push(request.failure()));
 page.on("console", (message) => /Content.Security|Trusted/.test(message.text()) && errors.push(message.text()));
 
 export const dialog = page.locator("dialog").last();
@@ -136,8 +138,9 @@ export async function run(steps) {
     }
     console.log("checks passed");
   } catch (error) {
-    console.log(errors, (await page.innerText("body")).slice(-3000));
-    throw error;
+    process.exitCode = 1;
+    console.error(error.stack, error.cause ?? "", errors);
+    console.error(await page.getByRole("alert").allInnerTexts(), (await page.innerText("body")).slice(-3000));
   } finally {
     await browser.close();
   }
