@@ -17,7 +17,7 @@ from xml.etree import ElementTree
 
 SLOWEST = 10
 SKIPPED = re.compile(r"^skipped: (.+)$", re.MULTILINE)
-PANIC = re.compile(r"panicked at (.*(?:\n(?!stack backtrace|note: ).+){0,4})")
+PANIC = re.compile(r"panicked at (.*(?:\n(?!stack backtrace|note: ).*){0,30})")
 
 
 @dataclass(frozen=True)
@@ -32,7 +32,7 @@ def result_of(case: ElementTree.Element) -> Result:
     name, seconds = f"{case.get('classname')} {case.get('name')}", float(case.get("time", 0))
     if case.findall("failure") or case.findall("error"):
         panic = PANIC.search(case.findtext("system-err", ""))
-        return Result(name, seconds, "failed", panic[1][:1000] if panic else "")
+        return Result(name, seconds, "failed", panic[1][:2000] if panic else "")
     reasons = [skipped.get("message", "") for skipped in case.findall("skipped")]
     for stream in ("system-out", "system-err"):
         reasons += SKIPPED.findall(case.findtext(stream, ""))

@@ -103,7 +103,7 @@ pub(crate) async fn output_with(
     let complaints = String::from_utf8_lossy(&output.stderr).into_owned();
     assert!(
         output.status.success(),
-        "{} failed at {endpoint}:\n{printed}{complaints}",
+        "{} failed at {endpoint}:\n{complaints}{printed}",
         program.display()
     );
     (printed, complaints)
