@@ -187,6 +187,34 @@ fn a_change_whose_new_replica_is_away_is_taken_back_before_another_begins() {
 }
 
 #[test]
+fn a_change_that_keeps_a_removed_replica_waits_until_its_node_is_back_or_lost() {
+    let mut cluster = Cluster::new(&["a", "b", "c"]);
+    cluster.create(1).unwrap();
+    cluster.join("c");
+    cluster.join("d");
+    cluster.change(1, Some(4), Some(3)).unwrap();
+    assert!(
+        cluster.lead(1) && cluster.lead(1),
+        "4 is added and 3 removed, but neither is reported"
+    );
+    cluster.set_state(4, NodeState::Lost).unwrap();
+    cluster.change(1, Some(5), None).unwrap();
+    cluster.set_away(3, true).unwrap();
+    settle(&mut cluster, 1);
+    assert!(cluster.partition(1).change.is_some());
+    is_in_place(&cluster);
+
+    let mut lost = cluster.clone();
+    lost.set_state(3, NodeState::Lost).unwrap();
+    cluster.set_away(3, false).unwrap();
+    for (mut cluster, nodes) in [(cluster, &[1, 2, 3, 5][..]), (lost, &[1, 2, 5])] {
+        cluster.lead_all();
+        settle(&mut cluster, 1);
+        assert_eq!((cluster.partition(1).change, &*cluster.nodes_of(1)), (None, nodes));
+    }
+}
+
+#[test]
 fn a_replica_makes_way_for_another_where_none_may_go_to_the_emptiest_node() {
     let mut cluster = Cluster::new(&["a", "a", "b", "b", "c", "c", "d", "d"]);
     cluster.create(8).unwrap();
@@ -294,7 +322,7 @@ fn step(cluster: &mut Cluster, step: &Step) {
 }
 
 /// All that the nodes allow, with nothing due any more.
-fn is_in_place(catalog: &Catalog) {
+fn is_in_place(Cluster { catalog, groups, .. }: &Cluster) {
     let active: Vec<_> = catalog.nodes().filter(|it| it.is_open()).collect();
     let learner = active.iter().any(|node| node.role == CatalogRole::Learner);
     let voters = catalog.nodes().filter(|node| node.role == CatalogRole::Voter);
@@ -306,9 +334,10 @@ fn is_in_place(catalog: &Catalog) {
     }
     let zones: BTreeSet<_> = active.iter().map(|node| &node.zone).collect();
     for partition in catalog.partitions() {
-        // An operator has it go back to what is away.
-        let is_away = |id| catalog.node(id).unwrap().away.is_some();
-        if partition.is_going_back() && partition.replicas.iter().any(|(node, _)| is_away(*node)) {
+        // It is to keep a replica that its group has let go, and whose node is away.
+        let mut removed =
+            partition.replicas.iter().filter(|it| !groups[&partition.id].contains(it));
+        if partition.change.is_some() && removed.any(|(node, _)| catalog.is_away(*node)) {
             continue;
         }
         assert_eq!(partition.change, None);
@@ -335,7 +364,7 @@ proptest! {
         steps.iter().for_each(|next| step(&mut cluster, next));
         cluster.lead_all();
         settle(&mut cluster, per_node);
-        is_in_place(&cluster.catalog);
+        is_in_place(&cluster);
     }
 }
 
