@@ -11,8 +11,10 @@
 //! add or change it would make a deletion of a read: every `x-amz-*` header that is there must be signed, and stand
 //! once. The hash of the payload is that of the bytes that came, whatever `X-Amz-Content-Sha256` claims.
 
-use hmac::{Hmac, KeyInit, Mac};
-use sha2::{Digest, Sha256};
+use std::sync::Arc;
+
+use aws_lc_rs::digest::{Context, Digest, SHA256, digest};
+use aws_lc_rs::{constant_time, hmac};
 use stator_model::{UnixMillis, pause};
 
 pub use self::signer::Signer;
@@ -157,31 +159,29 @@ impl<'a> Signed<'a> {
     /// `None` if there is nothing that can have been signed.
     fn is_made_with(&self, key: &SigningKey, body: &BodyHash) -> Option<bool> {
         let signature = from_digits(self.signature)?;
-        // Takes as long wherever they differ.
-        Some(self.message(key, body)?.verify_slice(&signature).is_ok())
+        Some(
+            constant_time::verify_slices_are_equal(&self.signature_by(key, body)?, &signature)
+                .is_ok(),
+        )
     }
 
-    /// The key, once it has taken in all that is signed.
-    fn message(&self, key: &SigningKey, body: &BodyHash) -> Option<Hmac<Sha256>> {
-        let request = self.hash(body)?;
-        let mut message = key.0.clone();
-        for line in [ALGORITHM, self.date, self.scope] {
-            message.update(line.as_bytes());
-            message.update(b"\n");
-        }
-        message.update(&to_digits(request));
-        Some(message)
+    /// The signature that this key makes.
+    fn signature_by(&self, key: &SigningKey, body: &BodyHash) -> Option<[u8; 32]> {
+        let request = to_digits(self.hash(body)?);
+        let lines = [ALGORITHM.as_bytes(), self.date.as_bytes(), self.scope.as_bytes(), &request];
+        hmac::sign(&key.0, &lines.join(&b'\n')).as_ref().try_into().ok()
     }
 
     /// The hash of the canonical request. `None` if a header is missing or stands twice, or the names are not in
     /// order, each once.
     fn hash(&self, BodyHash(body): &BodyHash) -> Option<[u8; 32]> {
         let Received { path, query, .. } = self.request;
-        let mut text = Sha256::new();
+        // Room for the headers that SDKs sign.
+        let mut text = Vec::with_capacity(1024);
         let (path, query) =
             (canonical::path(path), query.map(canonical::query).unwrap_or_default());
         for part in ["POST\n", &path, "\n", &query, "\n"] {
-            text.update(part);
+            text.extend(part.as_bytes());
         }
         let mut before = "";
         for name in self.headers.split(';') {
@@ -189,33 +189,37 @@ impl<'a> Signed<'a> {
                 return None;
             }
             before = name;
-            text.update(name);
-            text.update(b":");
+            text.extend(name.as_bytes());
+            text.extend(b":");
             for (at, value) in self.request.signed_values(name)?.enumerate() {
                 if at > 0 {
-                    text.update(b",");
+                    text.extend(b",");
                 }
                 put_value(value, &mut text);
             }
-            text.update(b"\n");
+            text.extend(b"\n");
         }
-        text.update(b"\n");
-        text.update(self.headers);
-        text.update(b"\n");
-        text.update(to_digits(*body));
-        Some(text.finalize().into())
+        text.extend(b"\n");
+        text.extend(self.headers.as_bytes());
+        text.extend(b"\n");
+        text.extend(to_digits(*body));
+        Some(to_array(digest(&SHA256, &text)))
     }
 }
 
 /// Takes in the value of a header as it is signed: without blanks around it, and with single ones inside.
-fn put_value(value: &[u8], text: &mut Sha256) {
+fn put_value(value: &[u8], text: &mut Vec<u8>) {
     let words = value.split(|byte| matches!(byte, b' ' | b'\t')).filter(|word| !word.is_empty());
     for (at, word) in words.enumerate() {
         if at > 0 {
-            text.update(b" ");
+            text.extend(b" ");
         }
-        text.update(word);
+        text.extend(word);
     }
+}
+
+fn to_array(hash: Digest) -> [u8; 32] {
+    hash.as_ref().try_into().expect("SHA-256 has 32 bytes")
 }
 
 /// 32 bytes in hexadecimal digits.
@@ -344,29 +348,25 @@ const HASHED_AT_ONCE: usize = 64 * 1024;
 impl BodyHash {
     /// The hash of a body as it came, before any content encoding is undone.
     pub fn of(body: &[u8]) -> Self {
-        let mut hash = Sha256::new();
+        let mut hash = Context::new(&SHA256);
         for piece in body.chunks(HASHED_AT_ONCE) {
             hash.update(piece);
             pause::point();
         }
-        Self(hash.finalize().into())
+        Self(to_array(hash.finish()))
     }
 }
 
 /// What an access key signs with on one day, in one region. To derive it takes longer than to verify a small request:
 /// keep it.
 #[derive(Clone)]
-pub struct SigningKey(Hmac<Sha256>);
+pub struct SigningKey(Arc<hmac::Key>);
 
 impl SigningKey {
     /// The key of this secret for a [`scope`](Signed::scope).
     pub fn derive(secret: &str, scope: &str) -> Self {
-        let key = |bytes: &[u8]| Hmac::new_from_slice(bytes).expect("a key has any length");
-        let first: Hmac<Sha256> = key(format!("AWS4{secret}").as_bytes());
-        Self(
-            scope
-                .split('/')
-                .fold(first, |with, part| key(&with.chain_update(part).finalize().into_bytes())),
-        )
+        let key = |bytes: &[u8]| hmac::Key::new(hmac::HMAC_SHA256, bytes);
+        let next = |with, part: &str| key(hmac::sign(&with, part.as_bytes()).as_ref());
+        Self(Arc::new(scope.split('/').fold(key(format!("AWS4{secret}").as_bytes()), next)))
     }
 }

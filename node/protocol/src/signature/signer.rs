@@ -1,6 +1,5 @@
 //! Signs requests, as a client does.
 
-use hmac::Mac as _;
 use stator_model::UnixMillis;
 
 use super::stamp::Stamp;
@@ -51,8 +50,7 @@ impl Signer {
             headers: &names,
             signature: "",
         };
-        let digits =
-            signed.message(key, body).map(|it| to_digits(it.finalize().into_bytes().into()));
+        let digits = signed.signature_by(key, body).map(to_digits);
         let signature: String = digits.into_iter().flatten().map(char::from).collect();
         let credential = format!("Credential={}/{scope}", self.id);
         let value =
