@@ -67,6 +67,8 @@ impl FeatureLevel {
     pub const TRIGGERS: Self = Self(14);
     /// Tables may have Contributor Insights, and nodes ask each other for hot keys.
     pub const INSIGHTS: Self = Self(14);
+    /// Followers ask leaders for read indexes.
+    pub const READ_INDEXES: Self = Self(14);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(15);
 

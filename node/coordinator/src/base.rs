@@ -10,6 +10,7 @@ pub(crate) mod consumer;
 pub(crate) mod damage;
 pub(crate) mod environment;
 pub(crate) mod feeds;
+pub mod follower_reads;
 pub mod held;
 pub(crate) mod known;
 pub(crate) mod leader;

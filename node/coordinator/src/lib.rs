@@ -51,7 +51,7 @@ pub use base::settings::{
 };
 pub use base::shared::Shared;
 pub use base::task::{Task, Thread};
-pub use base::{held, loads, throughput};
+pub use base::{follower_reads, held, loads, throughput};
 pub use stator_route::Leaders;
 
 use std::time::Duration;

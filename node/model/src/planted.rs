@@ -114,6 +114,10 @@ defects! {
     RefusedWithoutProof,
     /// A consistent read is answered by a replica that follows.
     ReadAtFollower,
+    /// A follower answers a consistent read before it has applied the read index.
+    ReadIndexIgnored,
+    /// A read index leaves out the entries that prepare transactions.
+    ReadIndexWithoutIntents,
     /// A replica that was complete once answers eventually consistent reads for ever.
     AgeIgnored,
     /// A leader without a lease tells followers up to when they are complete.

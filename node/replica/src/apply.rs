@@ -61,13 +61,11 @@ impl ApplyTask {
     /// Whether it has only plain writes of a table's follower. No answer, election or split waits for those.
     pub fn can_wait(&self) -> bool {
         let Self::Entries { handle, entries } = self else { return false };
-        let is_plain =
-            |writes: &WriteSet| writes.split().is_none() && writes.next_version().is_none();
         !handle.is_serving()
             && handle.partition() != PartitionId::CATALOG
-            && entries
-                .iter()
-                .all(|entry| entry.deferred.is_empty() && entry.writes().is_some_and(is_plain))
+            && entries.iter().all(|entry| {
+                entry.deferred.is_empty() && entry.writes().is_some_and(WriteSet::is_plain)
+            })
     }
 }
 
@@ -332,6 +330,7 @@ impl Applier {
                 });
             }
             (state.applied, state.applied_term) = (entry.index, entry.term);
+            handle.read_indexes.note(entry.index, entry.writes());
             let wants_digest = entry.writes.as_ref().is_some_and(digest::is_requested);
             let fate = match entry.writes {
                 None => {
@@ -341,7 +340,7 @@ impl Applier {
                 }
                 Some(writes) => {
                     // The leader goes on with the state as it is then.
-                    has_other_state |= writes.next_version().is_some() || writes.split().is_some();
+                    has_other_state |= !writes.is_plain();
                     if takes_effect(state, &writes) {
                         intents::stage(&handle, (entry.index, &writes), &mut changes)?;
                         end_watches(&handle, &writes);

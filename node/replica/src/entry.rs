@@ -217,6 +217,11 @@ pub enum EntryError {
 }
 
 impl WriteSet {
+    /// Whether it leaves the range of its partition and the version of its table as they are.
+    pub(crate) fn is_plain(&self) -> bool {
+        self.split.is_none() && self.next_version().is_none()
+    }
+
     /// No effects yet, evaluated under these.
     pub fn new(epoch: Epoch, version: DescriptionVersion) -> Self {
         Self { epoch: epoch.get(), version: version.get(), ..Self::default() }

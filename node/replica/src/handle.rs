@@ -14,8 +14,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use stator_capacity::Meter;
 use stator_model::{
-    DescriptionVersion, KeyRange, Location, LogIndex, NodeId, PartitionId, TableDescription,
-    TabletId, Timestamp, UnixMillis, planted,
+    DescriptionVersion, KeyHash, KeyRange, Location, LogIndex, NodeId, PartitionId,
+    TableDescription, TabletId, Timestamp, UnixMillis, planted,
 };
 use stator_operation::read::Place;
 use stator_store::state::{IndexTotals, PartitionState};
@@ -23,6 +23,7 @@ use stator_store::state::{IndexTotals, PartitionState};
 use crate::digest::Digest;
 use crate::intents::Intents;
 use crate::lag::IndexStatus;
+use crate::read_index::ReadIndexes;
 use crate::watches::Watches;
 
 /// A replica as readers see it.
@@ -68,6 +69,7 @@ pub struct ReplicaHandle {
     highest: AtomicU64,
     /// For each slot of items, an entry after which none of them was deleted.
     deletes: [AtomicU64; DELETE_SLOTS],
+    pub(crate) read_indexes: ReadIndexes,
     waiting: Mutex<Vec<(LogIndex, Wake)>>,
     digest: Mutex<Option<Arc<Digest>>>,
     meter: Meter,
@@ -132,6 +134,7 @@ impl ReplicaHandle {
             may_have_intents: AtomicBool::new(true),
             highest: AtomicU64::new(0),
             deletes: std::array::from_fn(|_| AtomicU64::new(applied.get())),
+            read_indexes: ReadIndexes::new(applied),
             waiting: Mutex::new(Vec::new()),
             digest: Mutex::new(None),
             meter: Meter::default(),
@@ -400,6 +403,12 @@ impl ReplicaHandle {
         // IMPORTANT: after the lease. What was committed when it was looked at is in this.
         let committed = LogIndex::new(self.committed.load(Ordering::Acquire));
         if self.applied() >= committed { ReadPoint::Now } else { ReadPoint::At(committed) }
+    }
+
+    /// What a follower must have applied to answer a consistent read of an item, which began before `now`. `None` if this replica
+    /// could not answer it at once.
+    pub fn read_index(&self, key: KeyHash, now: Duration) -> Option<LogIndex> {
+        (self.read_point(|| now) == ReadPoint::Now).then(|| self.read_indexes.of(key))
     }
 
     /// Where an eventually consistent read may begin, which has to see what was acknowledged longer than `bound`

@@ -38,6 +38,7 @@ pub mod message;
 mod overlay;
 mod proof;
 mod read;
+mod read_index;
 mod readers;
 pub mod rebuild;
 pub mod recover;

@@ -9,7 +9,7 @@
 //!            └───── another replica, or more parts ◄────────────── found ─► Done
 //! ```
 //!
-//! A consistent read goes to the partition's leader. Any other is answered here if the replica here is
+//! A consistent read needs the partition's leader. Any other is answered here if the replica here is
 //! fresh enough, and else where one is. A read changes nothing: one that got no answer is sent again, to
 //! another node. The page is put together here wherever its parts were found, so that it is the page of a
 //! single node.

@@ -17,6 +17,10 @@ pub trait Reading: Sized {
     fn skip(&mut self) -> bool {
         false
     }
+    /// Whether it is a GetItem.
+    fn is_get_item(&self) -> bool {
+        false
+    }
     /// Bytes of what was found so far.
     fn held(&self) -> usize {
         0
@@ -48,6 +52,10 @@ impl Reading for ReadCommand {
 
     fn skip(&mut self) -> bool {
         if let Self::BatchGetItem(batch) = self { batch.skip() } else { false }
+    }
+
+    fn is_get_item(&self) -> bool {
+        matches!(self, Self::GetItem(_))
     }
 
     fn held(&self) -> usize {

@@ -77,6 +77,8 @@ const REPLICA: ReplicaId = ReplicaId::new(1);
 
 const SETTINGS: Settings = Settings {
     staleness: STALENESS,
+    // A single read costs the same messages if it is forwarded, and never needs a second round.
+    follower_reads_from: Some(2),
     fed_at_once: 256,
     position_noted_every: Duration::from_secs(1),
     expired_at_once: 64,

@@ -317,6 +317,10 @@ impl Environment for Surroundings {
         Pause::default().await;
     }
 
+    async fn yield_now(&self) {
+        self.step().await;
+    }
+
     async fn read_apart<T: Send + 'static>(
         &self,
         read: impl FnOnce(&dyn Engine) -> T + Send + 'static,
@@ -416,7 +420,9 @@ impl Environment for Surroundings {
     fn note(&self, what: Observation) {
         let mut inner = self.lock();
         match what {
-            Observation::ReadAtFollower => inner.traces.about.followed = true,
+            Observation::ReadAtFollower | Observation::ConsistentReadAtFollower => {
+                inner.traces.about.followed = true
+            }
             Observation::Misunderstood { from, what, error } => {
                 inner.traces.strange = Some(format!("{what} of {from} is not understood: {error}"));
             }

@@ -141,6 +141,7 @@ async fn serve(here: Arc<Surroundings>, from: NodeId, question: Rpc, bytes: Byte
         Rpc::Transactions => transactions::answer(here, &bytes).await,
         Rpc::Tasks => tasks::answer(here),
         Rpc::HotKeys => stator_coordinator::hot_keys::answer(here, &bytes),
+        Rpc::ReadIndexes => stator_coordinator::follower_reads::answer(here, &bytes),
         Rpc::Scrub => scrub::answer(here, &bytes).await,
         Rpc::Triggers => stator_coordinator::triggers::answer(here, &bytes).await,
         Rpc::Balance => balance::answer(here, &bytes),

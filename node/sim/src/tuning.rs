@@ -22,6 +22,7 @@ const SETTINGS: Settings = Settings {
     shortest_export: stator_operation::transfer::SHORTEST_PERIOD,
     default_insights: None,
     staleness: STALENESS,
+    follower_reads_from: None,
     fed_at_once: 3,
     position_noted_every: Duration::from_millis(200),
     expired_at_once: 3,
@@ -55,7 +56,9 @@ impl Tuning {
     /// That of this plan, at its beginning.
     pub fn new(plan: &Plan) -> Self {
         let transactions = plan.transactions.map_or(SETTINGS.transactions, |it| it.settings);
-        let mut troubled = Settings { transactions, ..SETTINGS };
+        // Few reads meet here, so even a single one asks for its read index. Other seeds forward all.
+        let follower_reads_from = plan.seed.is_multiple_of(3).then_some(1);
+        let mut troubled = Settings { transactions, follower_reads_from, ..SETTINGS };
         if let Some(plan) = plan.replication {
             (troubled.regions, troubled.changes_kept) = (plan.settings, plan.changes_kept);
             troubled.fed_at_once = plan.shipped_at_once;

@@ -65,6 +65,8 @@ pub trait Environment: Send + Sync + 'static {
     fn step(&self) -> impl Future<Output = ()> + Send {
         std::future::ready(())
     }
+    /// Lets the requests go on first that are ready to.
+    fn yield_now(&self) -> impl Future<Output = ()> + Send;
     /// Whether requests need most of the node's time, so that work which can wait should take little.
     fn is_busy(&self) -> bool;
     /// Reads much of the store, on a thread that no request needs. `None` if the node ends first.
@@ -177,6 +179,8 @@ pub enum Rpc {
     Triggers,
     /// For the hottest keys of a table or an index.
     HotKeys,
+    /// What the sender must have applied to answer consistent reads.
+    ReadIndexes,
 }
 
 /// There is no answer.

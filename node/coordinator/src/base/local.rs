@@ -187,17 +187,28 @@ pub(crate) async fn look_up(
     if handle.must_yield() || !may_read(env, &handle, part.consistent, deadline).await {
         return Ok(None);
     }
+    read_store(env, &handle, (part, paid), deadline).await
+}
+
+/// The same at a replica that has applied all that the read must see.
+pub(crate) async fn read_store(
+    env: &impl Environment,
+    handle: &Arc<ReplicaHandle>,
+    (part, paid): (&Part, &Part),
+    deadline: Duration,
+) -> Result<Option<PartContent>, ApiError> {
+    let partition = handle.partition();
     // IMPORTANT: before the store is read.
     if handle.may_have_intents()
         && !planted!(IntentsReadLate)
-        && !attempts::make_way(env, &handle, part, deadline).await?
+        && !attempts::make_way(env, handle, part, deadline).await?
     {
         return Ok(None);
     }
     let ticket = match part.admission() {
         Some(it) => {
             let id = (part.table, Access::Read);
-            let admitted = throughput::admit(env, &handle, id, it).await;
+            let admitted = throughput::admit(env, handle, id, it).await;
             Some(
                 admitted
                     .inspect_err(|_| throughput::count_throttled(env, id, touched(&part.place)))?,
@@ -206,15 +217,15 @@ pub(crate) async fn look_up(
         None => None,
     };
     env.step().await;
-    let found = read(env.engine(), &handle, &part.place);
-    if damage::is_met(env, &handle, &found) {
+    let found = read(env.engine(), handle, &part.place);
+    if damage::is_met(env, handle, &found) {
         return Ok(None);
     }
     let found = readable(env, partition, found)?;
     env.step().await;
     if planted!(IntentsReadLate) && handle.may_have_intents() {
-        attempts::make_way(env, &handle, part, deadline).await?;
-        return readable(env, partition, read(env.engine(), &handle, &part.place)).map(Some);
+        attempts::make_way(env, handle, part, deadline).await?;
+        return readable(env, partition, read(env.engine(), handle, &part.place)).map(Some);
     }
     // IMPORTANT: after it was read.
     if !handle.vouches_for(&part.place) {
@@ -225,7 +236,7 @@ pub(crate) async fn look_up(
     }
     if let Some(ticket) = ticket {
         let units = paid.units(&found);
-        loads::count_read(&handle, &part.place, units);
+        loads::count_read(handle, &part.place, units);
         ticket.count(env, units, || touched(&part.place));
         ticket.pay(units);
     }

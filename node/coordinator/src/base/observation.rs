@@ -16,8 +16,10 @@ pub enum Observation {
         /// What became of them, and why.
         what: String,
     },
-    /// A read was answered by a replica that does not lead.
+    /// An eventually consistent read was answered by a replica that does not lead.
     ReadAtFollower,
+    /// A consistent one was.
+    ConsistentReadAtFollower,
     /// An index has what was changed so long ago.
     IndexFed(Duration),
     /// A write, or an action of a transaction, was refused because a transaction holds its item.

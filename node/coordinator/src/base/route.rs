@@ -7,8 +7,8 @@ use stator_protocol::ApiError;
 use stator_route::{ReadRoute, ReadStep, Reading, WriteRoute, WriteStep};
 
 use crate::base::unfinished::expected;
-use crate::base::{Backoff, remote};
-use crate::{DEADLINE, Environment, Known, look_up, submit};
+use crate::base::{Backoff, follower_reads, remote};
+use crate::{DEADLINE, Environment, Known, Observation, look_up, submit};
 
 /// How long a request waits for a newer view if its partition has no leader. Another one takes over within milliseconds if the last one
 /// hands over, and else within a second.
@@ -44,6 +44,8 @@ pub(crate) async fn read<R: Reading>(
     command: R,
 ) -> Result<R::Output, ApiError> {
     let deadline = env.now() + DEADLINE;
+    // Only once. Larger reads take turns, and small ones must not wait for a question of theirs.
+    let mut tries_follower = command.is_get_item();
     let mut route = ReadRoute::new(command, deadline);
     let mut room = env.shared().unfinished.room();
     let mut backoff = NO_LEADER;
@@ -59,6 +61,14 @@ pub(crate) async fn read<R: Reading>(
             ReadStep::Done(result) => return result,
             ReadStep::Wait => env.changed(backoff.next_pause()).await,
             ReadStep::Forward { node, part, remaining } => {
+                if part.consistent
+                    && std::mem::take(&mut tries_follower)
+                    && let Some(found) = follower_reads::read(env, node, &part, deadline).await?
+                {
+                    env.note(Observation::ConsistentReadAtFollower);
+                    route.found(&part, found);
+                    continue;
+                }
                 match Box::pin(remote::read(env, node, &part, remaining)).await {
                     Some(answer) => route.answered(&part, answer),
                     None => route.lost(),

@@ -11,6 +11,8 @@ use stator_model::insights::InsightsMode;
 pub struct Settings {
     /// How old what an eventually consistent read finds may be.
     pub staleness: Duration,
+    /// From how many consistent reads at one time a follower asks for read indexes. With `None` it forwards them all.
+    pub follower_reads_from: Option<usize>,
     /// Changes that an index is fed in one go, at most.
     pub fed_at_once: usize,
     /// How often it is noted how far a change log was followed.

@@ -6,6 +6,7 @@ use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use stator_model::{NodeId, PartitionId};
 
+use crate::base::follower_reads::Questions;
 use crate::base::unfinished::Unfinished;
 use crate::throughput::Accounts;
 
@@ -18,6 +19,7 @@ pub struct Shared {
     /// The leaders of partitions that have no replica here, as the answers of others showed.
     leaders: Mutex<HashMap<PartitionId, NodeId>>,
     pub(crate) unfinished: Unfinished,
+    pub(crate) read_questions: Questions,
     /// The units of tables and indexes.
     pub accounts: Accounts,
     states: OnceLock<Box<State>>,

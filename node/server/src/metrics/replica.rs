@@ -26,6 +26,7 @@ pub(crate) struct ReplicaMetrics {
     throttled: IntGauge,
     splits: IntCounterVec,
     follower_reads: IntCounter,
+    consistent_follower_reads: IntCounter,
     expired_items: IntCounter,
     conflicts: IntCounter,
     cancelled_attempts: IntCounter,
@@ -55,6 +56,11 @@ impl ReplicaMetrics {
                 registry,
                 "stator_replica_follower_reads_total",
                 "Parts of eventually consistent reads that a follower on this node answered.",
+            )?,
+            consistent_follower_reads: counter(
+                registry,
+                "stator_replica_follower_consistent_reads_total",
+                "Consistent reads of items that a follower on this node answered.",
             )?,
             expired_items: counter(
                 registry,
@@ -110,6 +116,11 @@ impl ReplicaMetrics {
     /// Counts a part of a read that a follower answered.
     pub(crate) fn read_at_follower(&self) {
         self.follower_reads.inc();
+    }
+
+    /// Counts a consistent one.
+    pub(crate) fn consistent_read_at_follower(&self) {
+        self.consistent_follower_reads.inc();
     }
 
     /// Counts a deleted item that had expired.

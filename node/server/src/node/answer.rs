@@ -15,8 +15,8 @@ use stator_catalog::forming::Report;
 use stator_catalog::{Command, NodeCommand, NodeOutcome, Outcome, Refusal};
 use stator_coordinator::tables::propose;
 use stator_coordinator::{
-    DEADLINE, Rpc, admin, archive, balance, held, hot_keys, loads, regions, scrub, serve, tasks,
-    throughput, transactions,
+    DEADLINE, Rpc, admin, archive, balance, follower_reads, held, hot_keys, loads, regions, scrub,
+    serve, tasks, throughput, transactions,
 };
 use stator_model::NodeId;
 use stator_operation::read::{Part, Place};
@@ -66,9 +66,10 @@ impl Answering {
             match CallMessage::decode(message.bytes.clone()) {
                 Ok(CallMessage { kind: Kind::Question(Rpc::Leave), number, bytes }) => {
                     self.others.leaves(message.from);
-                    let reply = CallMessage { kind: Kind::Answer, number, bytes };
-                    // If it is not taken the other is not there to receive it.
-                    let _ = self.others.peers().send(message.from, Lane::Forward, reply.encode());
+                    self.reply(message.from, number, bytes);
+                }
+                Ok(CallMessage { kind: Kind::Question(Rpc::ReadIndexes), number, bytes }) => {
+                    self.reply(message.from, number, follower_reads::answer(&*self.node, &bytes));
                 }
                 Ok(CallMessage { kind: Kind::Question(question), number, bytes }) => {
                     self.take_on(message, question, number, bytes);
@@ -84,6 +85,12 @@ impl Answering {
                 }
             }
         }
+    }
+
+    /// Sends an answer that the other node can do without, if the lane takes it.
+    fn reply(&self, to: NodeId, number: u64, bytes: Bytes) {
+        let reply = CallMessage { kind: Kind::Answer, number, bytes };
+        let _ = self.others.peers().send(to, Lane::Forward, reply.encode());
     }
 
     fn take_on(self: &Arc<Self>, message: Message, question: Rpc, number: u64, bytes: Bytes) {
@@ -154,7 +161,7 @@ impl Answering {
             }
             Rpc::Operate => Box::pin(admin::serve(&*self.node, from, bytes)).await.encode(),
             // Answered in its order already.
-            Rpc::Leave => Bytes::new(),
+            Rpc::Leave | Rpc::ReadIndexes => Bytes::new(),
         }
     }
 

@@ -13,7 +13,7 @@ use stator_coordinator::Rpc;
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 10;
 
-const QUESTIONS: [Rpc; 19] = [
+const QUESTIONS: [Rpc; 20] = [
     Rpc::Write,
     Rpc::Read,
     Rpc::Control,
@@ -33,6 +33,7 @@ const QUESTIONS: [Rpc; 19] = [
     Rpc::Balance,
     Rpc::Triggers,
     Rpc::HotKeys,
+    Rpc::ReadIndexes,
 ];
 
 const fn code(question: Rpc) -> u8 {
@@ -56,6 +57,7 @@ const fn code(question: Rpc) -> u8 {
         Rpc::Balance => 17,
         Rpc::Triggers => 18,
         Rpc::HotKeys => 19,
+        Rpc::ReadIndexes => 20,
     }
 }
 

@@ -87,6 +87,11 @@ impl Environment for Node {
         tokio::time::sleep(length)
     }
 
+    fn yield_now(&self) -> impl Future<Output = ()> + Send {
+        // In a task of the executor this wakes it at once, so that it goes to the end of the queue.
+        tokio::task::yield_now()
+    }
+
     fn changed(&self, limit: Duration) -> impl Future<Output = ()> + Send {
         self.picture.changed(limit)
     }
@@ -191,6 +196,7 @@ impl Environment for Node {
     fn note(&self, what: Observation) {
         match what {
             Observation::ReadAtFollower => self.metrics.read_at_follower(),
+            Observation::ConsistentReadAtFollower => self.metrics.consistent_read_at_follower(),
             Observation::IndexFed(after) => self.metrics.index_fed(after),
             Observation::Expired => self.metrics.expired(),
             Observation::Conflict => self.metrics.conflict(),

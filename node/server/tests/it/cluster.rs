@@ -199,11 +199,13 @@ seeds: [{}]
 
     /// How many reads a node's replicas have answered without leading.
     fn read_at_follower(&self, at: usize) -> u64 {
+        self.counter(at, "stator_replica_follower_reads_total")
+    }
+
+    fn counter(&self, at: usize, name: &str) -> u64 {
         let metrics = self.place(at).metrics.as_ref().expect("runs");
         let text = String::from_utf8(metrics.to_text().expect("encodes")).expect("is text");
-        let mut values = text
-            .lines()
-            .filter_map(|line| line.strip_prefix("stator_replica_follower_reads_total "));
+        let mut values = text.lines().filter_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
         values.next().expect("is counted").parse().expect("a number")
     }
 }
@@ -326,6 +328,35 @@ fn a_node_that_comes_back_elsewhere_is_found() {
     }
     cluster.put(0, "tab", "k", "v").expect("is written");
     assert!(cluster.get(2, "tab", "k").contains(&item("k", "v")));
+}
+
+#[test]
+fn followers_answer_consistent_reads_that_come_together_and_miss_no_write() {
+    let cluster = Cluster::start();
+    cluster.create(0, "tab");
+    let get = async |at, key: usize| {
+        let body =
+            format!(r#"{{"TableName":"tab","Key":{{"k":{{"S":"{key}"}}}},"ConsistentRead":true}}"#);
+        let sent = Sent::new(Operation::GetItem, body.as_bytes());
+        let request = Request::parse(sent.operation, sent.body).unwrap();
+        String::from_utf8(cluster.node(at).call(request, sent).await.unwrap().to_body()).unwrap()
+    };
+    let (mut values, mut round) = (std::collections::BTreeMap::new(), 0);
+    eventually("followers have answered many", || {
+        round += 1;
+        cluster.put(0, "tab", &(round % 16).to_string(), &round.to_string()).unwrap();
+        values.insert(round % 16, round);
+        let reads = values.keys().map(|key| get(round % 3, *key));
+        let replies = cluster.executor.block_on(futures_util::future::join_all(reads));
+        for ((key, value), reply) in values.iter().zip(replies) {
+            assert!(
+                reply.contains(&item(&key.to_string(), &value.to_string())),
+                "{value}: {reply}"
+            );
+        }
+        let answered = |at| cluster.counter(at, "stator_replica_follower_consistent_reads_total");
+        (0..3).map(answered).sum::<u64>() > 200
+    });
 }
 
 #[test]
