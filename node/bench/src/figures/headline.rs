@@ -20,8 +20,8 @@ pub const FIGURE: Figure = Figure {
     how: "Three durable replicas and the client share one disk and both cores. 64 clients, spread over all nodes, use 100,000 items of ten \
           random fields of 100 bytes, 20 to a partition key. PostgreSQL has two standbys, quorum commit, `jsonb` and prepared statements; \
           only eventual reads are spread over its servers. The release is the node that `STATOR_RELEASED` names, built without a \
-          profile. They take five turns. CPU and counts are sums over all three nodes. System calls and messages, which are writes to a \
-          socket, are counted by `perf`.",
+          profile. After 300,000 reads that warm their caches, they take five turns. CPU and counts are sums over all three nodes. System \
+          calls and messages, which are writes to a socket, are counted by `perf`.",
     run,
 };
 

@@ -58,6 +58,8 @@ impl Database {
         say(&format!("filling {name} with {items} items"));
         let mut database = Self { name: name.to_owned(), clients, processes, items };
         database.drive(Pace::Closed(Until::Requests(items)), &|number| (Write, number))?;
+        // Else the first turns measure how caches fill, and the compactions of the load.
+        database.turn(Pace::Closed(Until::Requests(3 * items)), &[Read])?;
         Ok(database)
     }
 
