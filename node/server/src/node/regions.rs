@@ -35,7 +35,8 @@ impl Node {
     ) -> Result<Bytes, String> {
         let no_port =
             "this node has no port for regions: set listen.regions, or --regions-listen for `dev`";
-        self.dialler.get().ok_or(no_port)?.ask(remote, request, limit).await
+        let own = self.look(|catalog| catalog.cluster()).ok_or("this cluster is not formed yet")?;
+        self.dialler.get().ok_or(no_port)?.ask(own, remote, request, limit).await
     }
 
     /// Has another region answer a request. Returns the body of its answer.

@@ -29,7 +29,6 @@ const IDLE_TIME: Duration = Duration::from_secs(30);
 /// See the module.
 pub(crate) struct Dialler {
     region: String,
-    cluster: ClusterId,
     tls: Option<Arc<Tls>>,
     pools: Mutex<HashMap<String, Arc<Pool>>>,
 }
@@ -43,16 +42,17 @@ struct Pool {
 }
 
 impl Dialler {
-    pub(super) fn new(region: String, cluster: ClusterId, tls: Option<Arc<Tls>>) -> Self {
-        Self { region, cluster, tls, pools: Mutex::default() }
+    pub(super) fn new(region: String, tls: Option<Arc<Tls>>) -> Self {
+        Self { region, tls, pools: Mutex::default() }
     }
 
-    /// Sends a request once, and waits for its answer for so long from its turn on.
+    /// Sends a request of the `own` cluster once, and waits for its answer for so long from its turn on.
     ///
     /// # Errors
     /// Why there is none, and what to do.
     pub(crate) async fn ask(
         &self,
+        own: ClusterId,
         remote: &RemoteCluster,
         (kind, request): (Kind, &[u8]),
         limit: Duration,
@@ -62,7 +62,7 @@ impl Dialler {
         let exchange = async {
             let mut stream = match pool.take() {
                 Some(stream) => stream,
-                None => self.connect(remote).await.map_err(explained)?,
+                None => self.connect(own, remote).await.map_err(explained)?,
             };
             write_frame(&mut stream, &[&[kind as u8], request]).await?;
             let answer = read_frame(&mut stream, FRAME_BYTES).await?;
@@ -98,7 +98,7 @@ impl Dialler {
         pool
     }
 
-    async fn connect(&self, remote: &RemoteCluster) -> io::Result<Stream> {
+    async fn connect(&self, own: ClusterId, remote: &RemoteCluster) -> io::Result<Stream> {
         let found = lookup_host(&*remote.address).await;
         let mut addresses: Vec<_> =
             found.map_err(|_| io::Error::other("this name is not found"))?.collect();
@@ -108,7 +108,7 @@ impl Dialler {
         addresses.rotate_left(first);
         let mut plain = TcpStream::connect(&*addresses).await?;
         plain.set_nodelay(true)?;
-        plain.write_all(&[&MAGIC[..], &self.cluster.0].concat()).await?;
+        plain.write_all(&[&MAGIC[..], &own.0].concat()).await?;
         let refuse = |why: &str| Err(io::Error::other(why));
         let mut stream: Stream = match (plain.read_u8().await?, &self.tls, &remote.ca) {
             (SECURE, Some(tls), Some(ca)) => {
@@ -123,8 +123,7 @@ impl Dialler {
             (PLAIN, None, None) => Box::new(plain),
             (UNKNOWN, ..) => {
                 return refuse(&format!(
-                    "it does not trust this cluster: declare {} there, with its authority if nodes have certificates",
-                    self.cluster
+                    "it does not trust this cluster: declare {own} there, with its authority if nodes have certificates"
                 ));
             }
             (SECURE, Some(_), None) => return refuse("declare the certificate of its authority"),

@@ -34,7 +34,7 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 const CERTIFICATE_TIME: Duration = Duration::from_secs(2);
 
 impl RegionPort {
-    /// Has a node answer other clusters here, and dial them, from when it knows its cluster.
+    /// Has a node answer other clusters here, and dial them. To be called before its tasks start.
     ///
     /// # Errors
     /// If the listener cannot be used.
@@ -46,6 +46,7 @@ impl RegionPort {
         if let Some(tls) = &tls {
             tokio::spawn(Arc::clone(tls).follow_files(CERTIFICATE_TIME, "regions"));
         }
+        node.dial_with(Dialler::new(node.service().region.clone(), tls.clone()));
         tokio::spawn(serve(listener, Arc::clone(node), tls));
         Ok(())
     }
@@ -53,13 +54,9 @@ impl RegionPort {
 
 async fn serve(listener: TcpListener, node: Arc<Node>, tls: Option<Arc<Tls>>) {
     // A new node serves even if its catalog has had no leader yet.
-    let cluster = loop {
-        match node.look(|catalog| catalog.cluster()) {
-            Some(cluster) => break cluster,
-            None => node.changed(ACCEPT_PAUSE).await,
-        }
-    };
-    node.dial_with(Dialler::new(node.service().region.clone(), cluster, tls.clone()));
+    while node.look(|catalog| catalog.cluster()).is_none() {
+        node.changed(ACCEPT_PAUSE).await;
+    }
     let places = Places::new(CONNECTIONS);
     loop {
         let Ok((stream, _)) = listener.accept().await else {
