@@ -11,6 +11,7 @@
 //! - Snapshots are taken behind a gate around commits (`gate`): a flush that ends in another thread
 //!   publishes the sequence number of a batch that is still being inserted, so that an ungated
 //!   snapshot holds half of it.
+//! - Small values that were read are found again without a search (`values`).
 //! - Memory has one bound for all keyspaces; fjall's own setting for that does nothing.
 //! - A keyspace whose commits wait is compacted although nothing is flushed (`backlog`).
 //! - Commits do not fill the queue of fjall's workers, which would deadlock them (`overdue`).
@@ -66,6 +67,7 @@ mod spin;
 mod spread;
 mod tables;
 mod upkeep;
+mod values;
 mod view;
 
 pub use open::Options;
@@ -83,6 +85,7 @@ pub struct FjallEngine {
     /// held while the disk is waited for.
     needed: AtomicU64,
     gate: gate::Gate,
+    values: values::ValueCache,
     keyspaces: Arc<[Keyspace]>,
     overdue: [overdue::Overdue; KEYSPACES as usize],
     dropped: Arc<filter::Dropped>,
@@ -204,18 +207,21 @@ impl FjallEngine {
     fn commit_unchecked(&self, batch: Batch) -> Result<()> {
         self.check_poison()?;
         let mut writes = self.db.batch();
-        let mut touched = 0u32;
+        let (mut touched, mut for_cache) = (0u32, Vec::with_capacity(batch.len()));
         for write in batch.into_writes() {
             let keyspace = self.keyspace(write.keyspace)?;
             touched |= 1 << write.keyspace;
-            let key = Slice::from(write.key);
-            match write.value {
-                Some(value) => writes.insert(keyspace, key, value.into_slice()),
+            let (key, value) = (Slice::from(write.key), write.value.map(Value::into_slice));
+            for_cache.push(((write.keyspace, key.clone()), value.clone()));
+            match value {
+                Some(value) => writes.insert(keyspace, key, value),
                 None => writes.remove(keyspace, key),
             }
         }
         let gate = self.gate.enter();
         self.written(writes.commit())?;
+        // Behind the gate: no snapshot is newer than the cache.
+        for_cache.into_iter().for_each(|(key, value)| self.values.written(key, value));
         drop(gate);
         for (id, (keyspace, overdue)) in self.keyspaces.iter().zip(&self.overdue).enumerate() {
             if touched & (1 << id) != 0 {
@@ -231,10 +237,9 @@ impl Engine for FjallEngine {
         check_tablet(tablet)?;
         let keyspace = self.keyspace(tablet.keyspace)?;
         let key = batch::full_key(tablet, key);
-        match keyspace.get(&key) {
-            Ok(found) => Ok(found.map(Value::from_slice)),
-            Err(failure) => Err(self.search.explain(keyspace, &key, Some(&key), failure)),
-        }
+        let explain = |failure| self.search.explain(keyspace, &key, Some(&key), failure);
+        let read = || keyspace.get(&key).map_err(explain);
+        Ok(self.values.get((tablet.keyspace, Slice::from(&*key)), read)?.map(Value::from_slice))
     }
 
     fn commit(&self, batch: Batch) -> Result<()> {

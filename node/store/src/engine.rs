@@ -22,7 +22,7 @@ pub type Entries<'a> = Box<dyn DoubleEndedIterator<Item = Result<(Bytes, Value)>
 ///
 /// Two errors end the process: [`Error::Poisoned`] and [`Error::Damage`] (see [`Error::is_fatal`]).
 pub trait Engine: Send + Sync {
-    /// The newest value of one key, whether or not the rest of its batch is visible yet.
+    /// The newest value of one key. While a batch is committed, each of its keys may have the old value or the new one.
     ///
     /// # Errors
     /// If the disk cannot be read or a block's checksum does not fit.

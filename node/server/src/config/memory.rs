@@ -11,7 +11,7 @@ use serde::Deserialize;
 use stator_store::Options;
 
 const MIB: u64 = 1 << 20;
-/// One part in so many goes to the cache of blocks.
+/// One part in so many goes to the caches for reads.
 const CACHE_PART: u64 = 4;
 const LEAST_CACHE: u64 = 16 * MIB;
 /// One part in so many goes to write buffers. They may be half over their size for a while.
@@ -43,8 +43,7 @@ impl Memory {
     fn of(self, available: Option<u64>) -> Options {
         let bytes = |mib: NonZeroU32| u64::from(mib.get()) * MIB;
         let small = Options::default();
-        let cache =
-            || available.map_or(small.block_cache, |bytes| (bytes / CACHE_PART).max(LEAST_CACHE));
+        let cache = || available.map_or(small.cache, |bytes| (bytes / CACHE_PART).max(LEAST_CACHE));
         let write_buffer = || {
             let share = |bytes: u64| bytes / WRITE_BUFFER_PART;
             available.map_or(small.write_buffer, |bytes| {
@@ -52,7 +51,7 @@ impl Memory {
             })
         };
         Options {
-            block_cache: self.cache_mib.map_or_else(cache, bytes),
+            cache: self.cache_mib.map_or_else(cache, bytes),
             write_buffer: self.write_buffer_mib.map_or_else(write_buffer, bytes),
             ..small
         }
@@ -118,7 +117,7 @@ mod tests {
     fn the_store_takes_a_share_of_what_there_is() {
         let shares = |available| {
             let options = Memory::default().of(available);
-            (options.block_cache / MIB, options.write_buffer / MIB)
+            (options.cache / MIB, options.write_buffer / MIB)
         };
         assert_eq!(shares(Some(8 * GIB)), (2048, 256));
         assert_eq!(shares(Some(GIB)), (256, 64));
@@ -130,9 +129,9 @@ mod tests {
     fn what_is_configured_counts_whatever_there_is() {
         let memory = Memory { cache_mib: NonZeroU32::new(100), write_buffer_mib: None };
         let options = memory.of(Some(8 * GIB));
-        assert_eq!((options.block_cache / MIB, options.write_buffer / MIB), (100, 256));
+        assert_eq!((options.cache / MIB, options.write_buffer / MIB), (100, 256));
         let (small, default) = (Memory::SMALL.of(Some(8 * GIB)), Options::default());
-        assert_eq!(small.block_cache, default.block_cache);
+        assert_eq!(small.cache, default.cache);
         assert_eq!(small.write_buffer, default.write_buffer);
     }
 

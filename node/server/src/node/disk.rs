@@ -120,7 +120,7 @@ impl Disk {
         let first_segment_bytes = defaults.first_segment_bytes.min(segment_bytes);
         let log_options =
             stator_log::Options { segment_bytes, first_segment_bytes, expect, ..defaults };
-        let (cache, write_buffer) = (memory.block_cache >> 20, memory.write_buffer >> 20);
+        let (cache, write_buffer) = (memory.cache >> 20, memory.write_buffer >> 20);
         tracing::info!(cache_mib = cache, write_buffer_mib = write_buffer, "opening the store");
         let store_path = dir.store_path();
         let (opened, engine) = thread::scope(|scope| {

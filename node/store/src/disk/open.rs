@@ -18,6 +18,7 @@ use super::overdue::{self, Overdue};
 use super::pace::Pace;
 use super::sealed::{self, Note};
 use super::upkeep::Upkeep;
+use super::values::ValueCache;
 use super::{FjallEngine, backlog, fresh, gate, memory, reclaim};
 use crate::error::EngineFailure;
 use crate::journal::CheckedJournals;
@@ -44,19 +45,24 @@ pub struct Options {
     /// Bytes of all memtables together (`storage.writeBuffer`). Each keyspace's share of it is fixed
     /// when the store is made; the bound on all of them is not.
     pub write_buffer: u64,
-    /// Bytes of the cache of blocks.
-    pub block_cache: u64,
+    /// Bytes of the caches of blocks and of values together.
+    pub cache: u64,
     /// Threads that flush and compact: 4 by default, on any number of cores. The first of several only flushes.
     pub workers: NonZeroUsize,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { write_buffer: 128 * MIB, block_cache: 64 * MIB, workers: WORKERS }
+        Self { write_buffer: 128 * MIB, cache: 64 * MIB, workers: WORKERS }
     }
 }
 
 impl Options {
+    /// Bytes of the cache of values. Blocks get more, because they also serve ranges and large values.
+    const fn value_cache(&self) -> u64 {
+        self.cache / 4
+    }
+
     /// Bytes at which one keyspace's memtable is sealed: 16 MiB by default. More than an equal share, for
     /// writes are seldom spread evenly, and a busy keyspace is compacted the less the larger its tables
     /// are; [`memory::Bound`] seals the largest when all together need too much. Not much more either: all
@@ -146,6 +152,7 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
         journaling,
         needed: AtomicU64::new(0),
         gate: gate::Gate::default(),
+        values: ValueCache::new(options.value_cache()),
         keyspaces,
         overdue: std::array::from_fn(|_| Overdue::new(memtable)),
         dropped,
@@ -224,7 +231,7 @@ fn open_database(
         .manual_journal_persist(true)
         .journal_compression(CompressionType::None)
         .max_journaling_size(options.journaling(path))
-        .cache_size(options.block_cache)
+        .cache_size(options.cache - options.value_cache())
         .worker_threads(options.workers.get())
         .with_compaction_filter_factories(Arc::new(filters))
         .open()

@@ -57,7 +57,7 @@ fn check_filled(engine: &FjallEngine, tablet: TabletId, items: u32) {
 }
 
 fn options() -> Options {
-    Options { block_cache: 8 * MIB, ..Options::default() }
+    Options { cache: 8 * MIB, ..Options::default() }
 }
 
 fn tables(engine: &FjallEngine) -> u64 {

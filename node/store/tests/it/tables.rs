@@ -14,7 +14,7 @@ fn key(number: u32, bytes: usize) -> Vec<u8> {
 
 /// A store that caches nothing, with one table of so many keys, the even ones.
 fn ingested(keys: u32) -> (TempDir, Arc<FjallEngine>) {
-    let (dir, engine) = store(Options { block_cache: 0, ..Options::default() });
+    let (dir, engine) = store(Options { cache: 0, ..Options::default() });
     let engine = Arc::new(engine);
     let mut ingestion = Arc::clone(&engine).ingest(tablet(0, 1)).unwrap();
     for number in 0..keys {
