@@ -1,6 +1,7 @@
 //! **The log forgets nothing that it synced.** What a process finds in the log is what was synced, or
 //! that and the one batch that was being written when the last process died: no entry is missing or
-//! altered, no term or vote goes back, no tablet is another, no destroyed replica comes back.
+//! altered, no term or vote goes back, no tablet is another, no destroyed replica comes back. Nor has a replica
+//! written another vote over the one that it gave in the same term.
 //!
 //! Reference: stator-log, "What a crash may take"; docs/internals/adr/0002.
 
@@ -19,6 +20,7 @@ const NAME: &str = "log_keeps";
 struct Records {
     groups: BTreeMap<PartitionId, Group>,
     destroyed: BTreeSet<(PartitionId, ReplicaId)>,
+    changed_vote: Option<(PartitionId, Term)>,
 }
 
 #[derive(Clone)]
@@ -103,6 +105,9 @@ impl Watch {
     }
 
     fn check(&self, wanted: &Records, found: &Recovered) -> Result<(), String> {
+        if let Some((id, term)) = wanted.changed_vote {
+            return Err(format!("{id} has changed its vote of {term}"));
+        }
         let destroyed: BTreeSet<_> = found.destroyed.iter().copied().collect();
         if destroyed != wanted.destroyed {
             return Err(format!("tombstones are {destroyed:?}, not {:?}", wanted.destroyed));
@@ -161,7 +166,11 @@ impl Records {
             };
             (found.group, group)
         });
-        Self { groups: groups.collect(), destroyed: found.destroyed.iter().copied().collect() }
+        Self {
+            groups: groups.collect(),
+            destroyed: found.destroyed.iter().copied().collect(),
+            changed_vote: None,
+        }
     }
 
     fn say(&mut self, record: &Record) {
@@ -171,8 +180,12 @@ impl Records {
                     group.enter(*index, *term, body);
                 }
             }
-            Record::HardState { group, term, vote, commit, .. } => {
-                if let Some(group) = self.groups.get_mut(group) {
+            Record::HardState { group: id, term, vote, commit, .. } => {
+                if let Some(group) = self.groups.get_mut(id) {
+                    let old = &group.hard_state;
+                    if old.term == *term && old.vote.is_some() && old.vote != *vote {
+                        self.changed_vote = Some((*id, *term));
+                    }
                     group.hard_state = HardState { term: *term, vote: *vote, commit: *commit };
                 }
             }
