@@ -10,6 +10,7 @@
 //! IMPORTANT: an entry evaluated under another epoch or description version than the partition's
 //! applies as nothing, on every replica alike.
 
+mod gathered;
 mod intents;
 mod lanes;
 
@@ -28,6 +29,7 @@ use crate::entry::{IndexCount, Split, WriteSet};
 use crate::handle::ReplicaHandle;
 use crate::machine::{Deferred, Fate};
 
+pub use self::gathered::Gathered;
 use self::intents::{Inherited, IntentChange};
 use self::lanes::Lanes;
 pub use self::lanes::Limits;
@@ -55,18 +57,6 @@ pub enum ApplyTask {
         /// Where its data lay.
         tablet: TabletId,
     },
-}
-
-impl ApplyTask {
-    /// Whether it has only plain writes of a table's follower. No answer, election or split waits for those.
-    pub fn can_wait(&self) -> bool {
-        let Self::Entries { handle, entries } = self else { return false };
-        !handle.is_serving()
-            && handle.partition() != PartitionId::CATALOG
-            && entries.iter().all(|entry| {
-                entry.deferred.is_empty() && entry.writes().is_some_and(WriteSet::is_plain)
-            })
-    }
 }
 
 /// A committed entry and the answers that wait for it.

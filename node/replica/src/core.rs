@@ -12,6 +12,7 @@
 
 mod clocks;
 mod factory;
+mod gathering;
 mod log;
 mod members;
 mod neighbours;
@@ -43,6 +44,7 @@ pub use self::clocks::Ahead;
 pub(crate) use self::to_compare::ToCompare;
 use clocks::Clocks;
 use factory::ReplicaFactory;
+use gathering::Gathering;
 use log::LogTasks;
 use neighbours::Neighbours;
 use picture::Picture;
@@ -67,6 +69,7 @@ pub struct Core {
     replicas: LocalReplicas,
     factory: ReplicaFactory,
     log: LogTasks,
+    gathering: Gathering,
     /// What goes to peers with the next flush that the log has room for.
     to_peers: PeerBatches,
     /// What else goes out with the next flush.
@@ -150,6 +153,11 @@ impl Core {
     /// had to have their turn. Not while the log is busy: its next event leads to a flush anyway.
     pub fn has_more(&self) -> bool {
         self.replicas.has_more() && self.log.has_room()
+    }
+
+    /// When to flush if no event comes before: writes wait for more until then.
+    pub fn gathers_until(&self) -> Option<Duration> {
+        self.gathering.until().filter(|_| self.log.has_room())
     }
 
     /// What change logs may come to.
@@ -360,12 +368,16 @@ impl Core {
             snapshots: &mut self.output.snapshots,
         };
         let (active, first) = self.replicas.begin_turns();
+        self.gathering.decide(&self.replicas, &active, now.running);
         let mut room = PROPOSED;
         let agreed = Now { wall: self.clocks.agreed(now), ..now };
         for partition in active.range(first..).chain(active.range(..first)) {
             let Some((replica, turns)) = self.replicas.take_turn(*partition) else { continue };
             let had_room = room > 0;
-            if let Err(fault) = replica.propose(agreed, &mut room) {
+            replica.machine.begin_turn();
+            if self.gathering.admit(*partition, replica, now.running)
+                && let Err(fault) = replica.propose(agreed, &mut room)
+            {
                 self.output.refused.push(Refused { from: self.node, partition: *partition, fault });
             }
             let mut progress = replica.group.collect(&mut outbox)?;
@@ -413,12 +425,6 @@ impl Replica {
     /// If something makes an entry that no member would take. It is not done, all else is.
     fn propose(&mut self, now: Now, room: &mut u64) -> Result<(), Fault> {
         let mut fault = Ok(());
-        self.machine.begin_turn();
-        if let Machine::Table(table) = &self.machine
-            && self.group.gathers(table.queued_writes(), now.running)
-        {
-            return fault;
-        }
         while *room > 0
             && self.group.may_evaluate()
             && !self.group.is_full()

@@ -40,7 +40,7 @@ use stator_model::{LogIndex, NodeId, PartitionId, ReplicaId, TabletId, Term, pla
 use stator_store::state::PartitionState;
 
 use crate::apply::CommittedEntry;
-use crate::entry::{EntryError, Room, WriteSet};
+use crate::entry::{EntryError, FULL_BYTES, Room, WriteSet};
 use crate::event::{LogTaskId, NotDone};
 use crate::fresh::Freshness;
 use crate::handle::ReplicaHandle;
@@ -229,10 +229,14 @@ impl Group {
         self.under_way_bytes() >= MAX_UNDER_WAY_BYTES
     }
 
-    /// Whether so many queued writes should wait for more. With one voter, the pace of the log is enough.
-    pub(crate) fn gathers(&self, queued: usize, now: Duration) -> bool {
-        !self.is_sole_voter()
-            && self.serving().is_some_and(|it| it.proposals.gathers(queued, self.committed(), now))
+    /// Whether its writes may wait for more. With one voter the pace of the log is enough, and large writes fill entries anyway.
+    pub(crate) fn may_gather(&self) -> bool {
+        !self.is_sole_voter() && self.under_way_bytes() < FULL_BYTES as u64
+    }
+
+    /// How many writes that were proposed at a recent time are not committed.
+    pub(crate) fn uncommitted_writes(&self, is_recent: impl Fn(Duration) -> bool) -> usize {
+        self.serving().map_or(0, |it| it.proposals.commands_after(self.committed(), is_recent))
     }
 
     /// Bytes of entries that were proposed here and are not applied.

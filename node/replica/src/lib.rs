@@ -52,7 +52,8 @@ mod trim;
 pub mod watches;
 
 pub use apply::{
-    Applied, Applier, ApplyTask, Child, CommittedEntry, Error as ApplyError, Limits, Pace, Round,
+    Applied, Applier, ApplyTask, Child, CommittedEntry, Error as ApplyError, Gathered, Limits,
+    Pace, Round,
 };
 pub use clear::Clearing;
 use core::start;

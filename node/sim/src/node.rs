@@ -173,6 +173,7 @@ impl Node {
             repair_after: plan.repair_after.map(Duration::from_millis),
             longest_entry: plan.longest_entry,
             limits: Limits { wait: Duration::from_millis(plan.behind.0), bytes: plan.behind.1 },
+            gathers: plan.seed.is_multiple_of(5),
             dies_at,
         };
         let (process, id) = Process::start(machine, self.now(time).running, &mut self.watch)?;

@@ -96,6 +96,8 @@ pub struct Machine {
     pub persist_every: Duration,
     /// How far a keyspace may be behind.
     pub limits: Limits,
+    /// Whether entries of followers wait while others are applied.
+    pub gathers: bool,
     /// Bytes that are kept for slow followers.
     pub keep: u64,
     /// Bytes of applied writes that its leaders remember.
@@ -118,6 +120,7 @@ pub struct Process {
     log: Log,
     preparer: SegmentPreparer,
     applier: Applier,
+    gathers: bool,
     /// How often a keyspace was skipped.
     pub skipped: u64,
     /// How often a keyspace fell behind so far that writes were refused.
@@ -306,6 +309,7 @@ impl Process {
             ticked_at: now,
             post: Vec::new(),
             dies_at,
+            gathers: machine.gathers,
         };
         Ok((process, id))
     }

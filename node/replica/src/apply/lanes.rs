@@ -164,7 +164,7 @@ impl ApplyTask {
         }
     }
 
-    fn bytes(&self) -> u64 {
+    pub(super) fn bytes(&self) -> u64 {
         match self {
             Self::Open { .. } | Self::Close { .. } => 0,
             Self::Entries { entries, .. } => entries.iter().map(CommittedEntry::bytes).sum(),

@@ -18,6 +18,7 @@ use stator_store::{Engine, keys};
 
 use super::clocks::Clocks;
 use super::factory::ReplicaFactory;
+use super::gathering::Gathering;
 use super::log::LogTasks;
 use super::neighbours::Neighbours;
 use super::picture::Picture;
@@ -182,6 +183,7 @@ impl Core {
             replicas: LocalReplicas::new(keep, remember, now),
             factory: ReplicaFactory::new(recovered.start, settings, start.changes),
             log: LogTasks::new(recovered.destroyed),
+            gathering: Gathering::default(),
             to_peers: PeerBatches::default(),
             output: Output { drop: unused, ..Output::default() },
             picture: Picture::new(),

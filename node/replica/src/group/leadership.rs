@@ -8,7 +8,7 @@ use raft::{RawNode, StateRole};
 use stator_model::{LogIndex, ReplicaId, Term, planted};
 
 use super::repair::Repairs;
-use crate::entry::{FULL_BYTES, WriteSet};
+use crate::entry::WriteSet;
 use crate::event::NotDone;
 use crate::fresh::Stamps;
 use crate::machine::{Deferred, Fate};
@@ -18,11 +18,6 @@ use crate::tail::Tail;
 /// Entries proposed in one group and not applied, in bytes. Above it the core evaluates nothing, so
 /// that raft, which would drop a proposal, never has to.
 pub(super) const MAX_UNDER_WAY_BYTES: u64 = 64 << 20;
-
-/// From so many uncommitted commands on, a group is busy enough to [gather](Proposals::gathers) the next ones.
-const GATHER_FROM: usize = 8;
-/// For so long after a proposal. Between distant nodes, a round trip is too long to wait for.
-const GATHER_TIME: Duration = Duration::from_millis(5);
 
 /// One term that this replica leads.
 pub(super) struct Leadership {
@@ -159,12 +154,11 @@ pub(super) struct Proposals {
     under_way: VecDeque<UnderWay>,
     /// Bytes of these.
     bytes: u64,
-    /// When the newest was proposed.
-    proposed_at: Duration,
 }
 
 struct Pending {
     index: LogIndex,
+    proposed_at: Duration,
     writes: WriteSet,
     deferred: Vec<Deferred>,
 }
@@ -179,20 +173,23 @@ struct UnderWay {
 impl Proposals {
     /// An entry of so many bytes was proposed.
     pub(super) fn push(&mut self, index: LogIndex, bytes: u64, writes: WriteSet, now: Duration) {
-        self.proposed_at = now;
         self.under_way.push_back(UnderWay { index, bytes, deferred: Vec::new() });
         self.bytes += bytes;
-        self.pending.push_back(Pending { index, writes, deferred: Vec::new() });
+        self.pending.push_back(Pending { index, proposed_at: now, writes, deferred: Vec::new() });
     }
 
-    /// Whether so many queued writes should wait for more. Each entry costs every member a sync and two messages, so a busy group
-    /// proposes none that is smaller than what is uncommitted. It needs no timer: that commit ends the wait.
-    pub(super) fn gathers(&self, queued: usize, committed: LogIndex, now: Duration) -> bool {
-        let uncommitted = self.pending.iter().filter(|pending| pending.index > committed);
-        now < self.proposed_at + GATHER_TIME
-            && self.bytes < FULL_BYTES as u64
-            && uncommitted.map(|pending| pending.deferred.len()).sum::<usize>()
-                >= GATHER_FROM.max(queued + 1)
+    /// How many commands the recent entries after this index have.
+    pub(super) fn commands_after(
+        &self,
+        index: LogIndex,
+        is_recent: impl Fn(Duration) -> bool,
+    ) -> usize {
+        let recent = self
+            .pending
+            .iter()
+            .rev()
+            .take_while(|it| it.index > index && is_recent(it.proposed_at));
+        recent.map(|pending| pending.deferred.len()).sum()
     }
 
     /// Has answers wait for the newest proposal. With nothing under way it gives them back.

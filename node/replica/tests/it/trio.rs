@@ -229,8 +229,12 @@ impl Member {
     }
 
     pub(crate) fn put_command(&self, key: &str, value: &str) -> ItemCommand {
+        self.put_command_on("tab", key, value)
+    }
+
+    fn put_command_on(&self, name: &str, key: &str, value: &str) -> ItemCommand {
         let body = format!(
-            r#"{{"TableName":"tab","Item":{{"pk":{{"S":"{key}"}},"v":{{"S":"{value}"}}}}}}"#
+            r#"{{"TableName":"{name}","Item":{{"pk":{{"S":"{key}"}},"v":{{"S":"{value}"}}}}}}"#
         );
         parse_command(Operation::PutItem, &body, &self.picture.as_ref().unwrap().catalog)
     }
@@ -245,7 +249,7 @@ impl Member {
     }
 
     pub(crate) fn submit(&mut self, command: ItemCommand) -> Slot<Answer> {
-        let handle = self.handle("tab");
+        let handle = self.handle(&command.description().name);
         let prefetched = prefetch(self.engine.as_ref(), &handle, &command).unwrap();
         let (slot, responder) = slot();
         let (partition, command) = (handle.partition(), Box::new(command));
@@ -254,8 +258,11 @@ impl Member {
     }
 
     pub(crate) fn put(&mut self, key: &str, value: &str) -> Slot<Answer> {
-        let command = self.put_command(key, value);
-        self.submit(command)
+        self.put_on("tab", key, value)
+    }
+
+    pub(crate) fn put_on(&mut self, name: &str, key: &str, value: &str) -> Slot<Answer> {
+        self.submit(self.put_command_on(name, key, value))
     }
 
     /// Asks for a proof of leadership.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use stator_model::NodeId;
-use stator_replica::{Applied, ApplyTask, Event, Pace};
+use stator_replica::{Applied, ApplyTask, Event, Gathered, Pace};
 use stator_store::Engine;
 
 use super::{Death, Persist, Process, failed};
@@ -25,7 +25,16 @@ impl Process {
         watch: &mut Watch,
     ) -> Result<(), Death> {
         let taken = (1 + random.place(self.apply_tasks.len())).min(self.apply_tasks.len());
-        let tasks: Vec<ApplyTask> = self.apply_tasks.drain(..taken).flatten().collect();
+        let mut tasks: Vec<ApplyTask> = self.apply_tasks.drain(..taken).flatten().collect();
+        if self.gathers {
+            let mut gathered = Gathered::default();
+            tasks = gathered.sift(tasks);
+            if tasks.is_empty() {
+                tasks.extend(gathered.take());
+            } else if !gathered.is_empty() {
+                self.apply_tasks.push_front(gathered.take().collect());
+            }
+        }
         for task in &tasks {
             if let ApplyTask::Open { handle, .. } = task {
                 self.tablets.insert(handle.partition(), handle.tablet());

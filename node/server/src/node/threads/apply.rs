@@ -3,7 +3,7 @@
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
-use stator_replica::{Applied, Applier, ApplyTask, Event, Pace};
+use stator_replica::{Applied, Applier, ApplyTask, Event, Gathered, Pace};
 
 use super::fail_stop;
 use crate::metrics::{ReplicaMetrics, StoreMetrics};
@@ -14,8 +14,9 @@ use crate::{clock, executor};
 
 /// How often a keyspace that was skipped is looked at again: the store has nothing to wait on.
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
-/// For so long after a round, entries that [can wait](ApplyTask::can_wait) are gathered: each round has a cost of its own.
-const GATHER_TIME: Duration = Duration::from_millis(5);
+/// Entries of followers are applied at most this often, unless they have more than so many bytes.
+const GATHER_TIME: Duration = Duration::from_millis(20);
+const GATHERED_BYTES: u64 = 64 << 10;
 /// How long to wait when nothing is left to do: until there is.
 const FOR_EVER: Duration = Duration::MAX;
 
@@ -33,22 +34,25 @@ pub(super) struct ApplyLoop {
 
 impl ApplyLoop {
     pub(super) async fn run(mut self) {
-        let (mut wait, mut gathers_until) = (FOR_EVER, Duration::ZERO);
-        while let Some(can_wait) = self.receive(wait).await {
+        let (mut wait, mut gathered, mut gathers_until) =
+            (FOR_EVER, Gathered::default(), Duration::ZERO);
+        while let Some(tasks) = self.receive(wait).await {
             let now = clock::running();
-            if can_wait && now < gathers_until && !self.has_much() {
-                // Longer than is left: as a rule the next entry ends it, and no thread is woken for a timer.
-                wait = 2 * GATHER_TIME;
-                continue;
+            self.applier.push(gathered.sift(tasks), now);
+            if !gathered.is_empty() && (now >= gathers_until || gathered.bytes() > GATHERED_BYTES) {
+                self.applier.push(gathered.take(), now);
+                gathers_until = now + GATHER_TIME;
             }
-            let committed = self.round(Pace::Considerate);
-            gathers_until = if self.applier.is_idle() { now + GATHER_TIME } else { now };
+            let committed = !self.applier.is_idle() && self.round(Pace::Considerate);
             wait = match (self.applier.is_idle(), committed) {
-                (true, _) => FOR_EVER,
+                (true, _) if gathered.is_empty() => FOR_EVER,
+                // Longer than is left: as a rule the next entry ends it, and no thread is woken for a timer.
+                (true, _) => GATHER_TIME,
                 (false, true) => Duration::ZERO,
                 (false, false) => LOOK_AGAIN,
             };
         }
+        self.applier.push(gathered.take(), clock::running());
         // Nothing waits for a commit to another keyspace any more.
         while !self.applier.is_idle() {
             self.round(Pace::Regardless);
@@ -56,32 +60,24 @@ impl ApplyLoop {
         drop(self.persist);
     }
 
-    /// Takes in what there is, and waits for it if need be. Returns whether all of it can wait; `None` once the core has ended.
-    async fn receive(&mut self, wait: Duration) -> Option<bool> {
-        let now = clock::running();
-        let first = match self.inbox.recv(wait).await {
-            Ok(tasks) => Some(tasks),
-            Err(RecvTimeoutError::Timeout) => None,
+    /// The tasks that there are, or that come within this time; `None` once the core has ended.
+    async fn receive(&mut self, wait: Duration) -> Option<Vec<ApplyTask>> {
+        let began = clock::running();
+        let mut tasks = match self.inbox.recv(wait).await {
+            Ok(tasks) => tasks,
+            Err(RecvTimeoutError::Timeout) => Vec::new(),
             Err(RecvTimeoutError::Disconnected) => return None,
         };
         if wait == LOOK_AGAIN {
-            self.steps.ended("backlog", now);
+            self.steps.ended("backlog", began);
         }
-        let mut can_wait = true;
-        for tasks in first.into_iter().chain(std::iter::from_fn(|| self.inbox.next_waiting())) {
-            can_wait &= tasks.iter().all(ApplyTask::can_wait);
-            self.applier.push(tasks, now);
-        }
-        Some(can_wait)
-    }
-
-    fn has_much(&self) -> bool {
-        self.applier.waiting_bytes() > LARGE as u64
+        tasks.extend(std::iter::from_fn(|| self.inbox.next_waiting()).flatten());
+        Some(tasks)
     }
 
     /// Returns whether anything was committed.
     fn round(&mut self, pace: Pace) -> bool {
-        if self.has_much() {
+        if self.applier.waiting_bytes() > LARGE as u64 {
             executor::relieve();
         }
         let began = clock::running();
