@@ -10,7 +10,7 @@ use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::frame::{Broken, Frame, Head, Rhythm, Sequence, read_frame};
+use super::frame::{Broken, Frame, HEAD, Head, Rhythm, Sequence, read_frame};
 use super::queue::Queue;
 
 /// What reading and writing share at one end.
@@ -61,6 +61,7 @@ impl Beats {
             if timeout(self.rhythm().pause(), queue.next(&mut batch)).await.is_ok() {
                 self.is_answered.store(false, Ordering::Relaxed);
                 self.set(Rhythm::Awake);
+                out.reserve(batch.iter().map(|message| HEAD + message.len()).sum());
                 batch.drain(..).for_each(|message| sequence.seal(&message, &mut out));
             } else if may_rest && self.is_answered.load(Ordering::Relaxed) {
                 self.set(Rhythm::Resting);

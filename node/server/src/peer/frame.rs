@@ -20,7 +20,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::time::timeout;
 
 /// Bytes in front of a message.
-const HEAD: usize = 9;
+pub(super) const HEAD: usize = 9;
 const MESSAGE: u8 = 1;
 const BEAT: u8 = 2;
 const REST: u8 = 3;
