@@ -3,8 +3,8 @@
 use std::io::Write as _;
 use std::time::Duration;
 
-use hmac::{Hmac, KeyInit, Mac};
-use sha2::{Digest, Sha256};
+use aws_lc_rs::digest::{SHA256, digest};
+use aws_lc_rs::hmac;
 
 use crate::clock;
 
@@ -24,7 +24,7 @@ pub struct Signer {
     date: String,
     /// Day, region, service and end.
     scope: String,
-    key: Hmac<Sha256>,
+    key: hmac::Key,
     canonical: Vec<u8>,
 }
 
@@ -48,11 +48,11 @@ impl Signer {
         let date = clock::basic(made);
         let day = date.get(..8).unwrap_or_default();
         let scope = format!("{day}/us-east-1/dynamodb/aws4_request");
-        let key = |bytes: &[u8]| Hmac::new_from_slice(bytes).expect("a key has any length");
-        let first: Hmac<Sha256> = key(format!("AWS4{}", ACCESS_KEY.1).as_bytes());
+        let key = |bytes: &[u8]| hmac::Key::new(hmac::HMAC_SHA256, bytes);
+        let first = key(format!("AWS4{}", ACCESS_KEY.1).as_bytes());
         let key = scope
             .split('/')
-            .fold(first, |with, part| key(&with.chain_update(part).finalize().into_bytes()));
+            .fold(first, |with, part| key(hmac::sign(&with, part.as_bytes()).as_ref()));
         Self { made, date, scope, key, canonical: Vec::new() }
     }
 
@@ -70,18 +70,18 @@ impl Signer {
             "POST\n/\n\ncontent-type:{content}\nhost:{host}\nx-amz-date:{date}\nx-amz-target:{target}\n\
              x-amz-user-agent:{agent}\n\n{HEADERS}\n"
         );
-        put_digits(&Sha256::digest(body), canonical);
-        let hash = Sha256::digest(&*canonical);
+        put_digits(digest(&SHA256, body).as_ref(), canonical);
+        let hash = digest(&SHA256, canonical);
         canonical.clear();
         let _ = write!(canonical, "AWS4-HMAC-SHA256\n{date}\n{scope}\n");
-        put_digits(&hash, canonical);
+        put_digits(hash.as_ref(), canonical);
         let _ = write!(
             head,
             "x-amz-date: {date}\r\nauthorization: AWS4-HMAC-SHA256 Credential={}/{scope}, \
              SignedHeaders={HEADERS}, Signature=",
             ACCESS_KEY.0
         );
-        put_digits(&key.clone().chain_update(canonical).finalize().into_bytes(), head);
+        put_digits(hmac::sign(key, canonical).as_ref(), head);
         head.extend_from_slice(b"\r\n");
     }
 }

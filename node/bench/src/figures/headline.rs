@@ -20,7 +20,7 @@ pub const FIGURE: Figure = Figure {
     how: "Three durable replicas and the client share one disk and both cores. 64 clients, spread over all nodes, use 100,000 items of ten \
           random fields of 100 bytes, 20 to a partition key. PostgreSQL has two standbys, quorum commit, `jsonb` and prepared statements; \
           only eventual reads are spread over its servers. The release is the node that `STATOR_RELEASED` names, built without a \
-          profile. After 300,000 reads that warm their caches, they take five turns. CPU and counts are sums over all three nodes. System \
+          profile. After 300,000 reads that warm their caches, they take five turns. Stator splits its table under this load. CPU and counts are sums over all three nodes. System \
           calls and messages, which are writes to a socket, are counted by `perf`.",
     run,
 };
@@ -65,10 +65,11 @@ fn workloads(length: Duration) -> [Workload; 7] {
     ];
     [
         workload("consistent reads", peak, &[Read], reads),
+        // Before the workloads that the release does not get: they would split only our table further.
+        workload("writes", peak, &[Write], writes),
         workload("eventual reads", peak, &[EventualRead], vec![(RATE, Postgres, None)]),
         workload("Query of 20 items", peak, &[Query], vec![(RATE, Postgres, None)]),
         workload("half and half at 2,000 a second", steady(2_000.0), &[Read, Write], latencies),
-        workload("writes", peak, &[Write], writes),
         workload("1,000 reads a second", steady(COUNTED_RATE), &[Read], switches()),
         workload("1,000 writes a second", steady(COUNTED_RATE), &[Write], switches()),
     ]

@@ -13,9 +13,10 @@ const COLLECTION: u64 = 20;
 const FIELDS: usize = 10;
 const FIELD_BYTES: usize = 100;
 
-/// Fields are random pieces of this, so that making them costs the client nothing.
+/// Fields are random pieces of this, so that making them costs the client little. It fits the processor's cache, and is far larger
+/// than a block that either database compresses.
 static LETTERS: LazyLock<String> =
-    LazyLock::new(|| std::iter::repeat_with(fastrand::lowercase).take(8 << 20).collect());
+    LazyLock::new(|| std::iter::repeat_with(fastrand::lowercase).take(256 << 10).collect());
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Operation {
@@ -32,14 +33,15 @@ pub(super) enum Client {
 
 /// The members of an object. Each text is between `before` and `after`.
 fn fields(before: &str, after: &str) -> String {
-    let field = |number| {
+    let mut members = String::with_capacity(2 * FIELDS * FIELD_BYTES);
+    for digit in ('0'..).take(FIELDS) {
         let start = fastrand::usize(..LETTERS.len() - FIELD_BYTES);
-        format!(
-            r#""f{number}":{before}"{}"{after}"#,
-            LETTERS.get(start..start + FIELD_BYTES).unwrap_or_default()
-        )
-    };
-    (0..FIELDS).map(field).collect::<Vec<_>>().join(",")
+        let text = LETTERS.get(start..start + FIELD_BYTES).unwrap_or_default();
+        members.extend(['"', 'f', digit]);
+        members.extend(["\":", before, "\"", text, "\"", after, ","]);
+    }
+    members.pop();
+    members
 }
 
 pub(super) fn create_sql_table(primary: SocketAddr) -> Result<()> {
@@ -121,11 +123,13 @@ fn call_node(session: &mut Session, operation: Operation, pk: &str, sk: &str) ->
                 r#""ConsistentRead":true,"KeyConditionExpression":"pk = :pk","ExpressionAttributeValues":{{":pk":{{"S":"{pk}"}}}}"#
             ),
         ),
-        Operation::Write => ("PutItem", format!(r#""Item":{{{key},{}}}"#, fields(r#"{"S":"#, "}"))),
+        Operation::Write => {
+            ("PutItem", [r#""Item":{"#, &key, ",", &fields(r#"{"S":"#, "}"), "}"].concat())
+        }
     };
-    let request = session
-        .requests
-        .make(name, |body| body.extend(format!(r#""TableName":"{TABLE}",{members}"#).as_bytes()));
+    let request = session.requests.make(name, |body| {
+        body.extend([r#""TableName":""#, TABLE, "\",", &members].concat().as_bytes())
+    });
     let reply = session.connection.call(request)?;
     must_be_ok(name, &reply).map(|()| reply.body.len())
 }
