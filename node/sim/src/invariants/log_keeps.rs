@@ -293,6 +293,18 @@ mod tests {
     }
 
     #[test]
+    fn a_second_vote_in_one_term_is_found() {
+        let is_sound = |term| {
+            let (term, vote, commit) =
+                (Term::new(term), Some(ReplicaId::new(2)), LogIndex::default());
+            let other = Record::HardState { group: GROUP, replica: REPLICA, term, vote, commit };
+            let synced = [installed(), voted(1), other];
+            written(&synced, &[]).recovered(&log_of(&synced)).is_ok()
+        };
+        assert_eq!([1, 2].map(is_sound), [false, true]);
+    }
+
+    #[test]
     fn a_vote_that_is_forgotten_is_found() {
         let synced = [installed(), voted(1), voted(2)];
         assert_eq!(written(&synced, &[]).recovered(&log_of(&synced)), Ok(()));
