@@ -112,6 +112,9 @@ pub const OPERATIONS: &[OperationSpec] = &[
         Control,
         DisableKinesisStreamingDestination = Operation::Kinesis(KinesisOperation::Disable)
     ),
+    spec!(Control, Disabled(DisabledOperation::CreateGlobalTable)),
+    spec!(Control, Disabled(DisabledOperation::UpdateGlobalTable)),
+    spec!(Control, Disabled(DisabledOperation::UpdateGlobalTableSettings)),
     spec!(Control, Disabled(DisabledOperation::DescribeGlobalTable)),
     spec!(Control, Disabled(DisabledOperation::DescribeGlobalTableSettings)),
     spec!(Control, Disabled(DisabledOperation::ListGlobalTables)),

@@ -1,18 +1,25 @@
 //! Describe and List of features that cannot be enabled here. They answer as the service does where the feature was never used: tools
-//! that read all settings of a table stop at an error.
+//! that read all settings of a table stop at an error. Global tables of 2017 are such a feature in the service too.
 
 use serde::de::MapAccess;
 use stator_catalog::Catalog;
-use stator_protocol::{ApiError, JsonKind, Scope, Shape, parse, read_members};
+use stator_protocol::{AnyList, AnyMap, ApiError, JsonKind, Scope, Shape, parse, read_members};
 
-use crate::constraint::Violations;
+use crate::constraint::{Violations, invalid};
 use crate::permission::Resource;
+use crate::shape::shape;
 use crate::table::{ARN_CHARS, loaded};
 use crate::{Reply, ServiceInfo, TableReference};
 
 /// An operation on such a feature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum DisabledOperation {
+    /// CreateGlobalTable.
+    CreateGlobalTable,
+    /// UpdateGlobalTable.
+    UpdateGlobalTable,
+    /// UpdateGlobalTableSettings.
+    UpdateGlobalTableSettings,
     /// DescribeGlobalTable.
     DescribeGlobalTable,
     /// DescribeGlobalTableSettings.
@@ -27,39 +34,23 @@ pub enum DisabledOperation {
     ListBulkOperations,
 }
 
-/// The body of any request, as it was read.
-#[derive(Default)]
-struct Members {
-    table: Option<String>,
-    global_table: Option<String>,
-    start: Option<String>,
-    region: Option<String>,
-    arn: Option<String>,
-    limit: Option<i64>,
-    most: Option<i64>,
-    token: Option<String>,
+shape! {
+    struct Members as "Request" {
+        "TableName" => table: String,
+        "GlobalTableName" => global_table: String,
+        "ReplicationGroup" => group: AnyList,
+        "ReplicaUpdates" => updates: Vec<ReplicaUpdate>,
+        "ExclusiveStartGlobalTableName" => start: String,
+        "RegionName" => region: String,
+        "BulkOperationArn" => arn: String,
+        "Limit" => limit: i64,
+        "MaxResults" => most: i64,
+        "NextToken" => token: String,
+    }
 }
 
-impl Shape for Members {
-    fn mismatch(found: JsonKind) -> String {
-        found.instead_of_structure("Request")
-    }
-
-    fn from_object<'de, A: MapAccess<'de>>(object: A, scope: &Scope) -> Result<Self, A::Error> {
-        let mut it = Self::default();
-        read_members(object, scope, |name, member| match name {
-            "TableName" => member.set(&mut it.table),
-            "GlobalTableName" => member.set(&mut it.global_table),
-            "ExclusiveStartGlobalTableName" => member.set(&mut it.start),
-            "RegionName" => member.set(&mut it.region),
-            "BulkOperationArn" => member.set(&mut it.arn),
-            "Limit" => member.set(&mut it.limit),
-            "MaxResults" => member.set(&mut it.most),
-            "NextToken" => member.set(&mut it.token),
-            _ => member.ignore(),
-        })?;
-        Ok(it)
-    }
+shape! {
+    struct ReplicaUpdate as "ReplicaUpdate" { "Create" => create: AnyMap }
 }
 
 /// A request, checked.
@@ -69,7 +60,9 @@ pub enum Input {
     ReplicaScaling(TableReference),
     /// DescribeGlobalTable, with the name.
     GlobalTable(String),
-    /// DescribeGlobalTableSettings, with the name.
+    /// A request for a new replica of such a table.
+    NewReplica,
+    /// Any other operation on one, with the name.
     GlobalTableSettings(String),
     /// DescribeBulkOperation, with the ARN.
     BulkOperation(String),
@@ -86,7 +79,19 @@ impl Input {
             DisabledOperation::DescribeGlobalTable => {
                 Self::GlobalTable(global_table(&mut violations, it.global_table))
             }
-            DisabledOperation::DescribeGlobalTableSettings => {
+            DisabledOperation::CreateGlobalTable => {
+                global_table(&mut violations, it.global_table);
+                violations.required("replicationGroup", it.group);
+                Self::NewReplica
+            }
+            DisabledOperation::UpdateGlobalTable => {
+                let name = global_table(&mut violations, it.global_table);
+                let updates = violations.required("replicaUpdates", it.updates).unwrap_or_default();
+                let creates = updates.iter().any(|update| update.create.is_some());
+                if creates { Self::NewReplica } else { Self::GlobalTableSettings(name) }
+            }
+            DisabledOperation::DescribeGlobalTableSettings
+            | DisabledOperation::UpdateGlobalTableSettings => {
                 Self::GlobalTableSettings(global_table(&mut violations, it.global_table))
             }
             DisabledOperation::ListGlobalTables => {
@@ -122,6 +127,7 @@ impl Input {
             Self::ReplicaScaling(table) => Resource::Table(table.name()),
             Self::GlobalTable(_)
             | Self::GlobalTableSettings(_)
+            | Self::NewReplica
             | Self::BulkOperation(_)
             | Self::List(..) => Resource::None,
         }
@@ -147,6 +153,10 @@ impl Input {
                 Err(ApiError::global_table_not_found("Global table not found: ", name))
             }
             Self::GlobalTableSettings(name) => Err(ApiError::global_table_not_found("", name)),
+            Self::NewReplica => Err(invalid(
+                "DynamoDB global tables version 2017.11.29 is not supported. We recommend using DynamoDB \
+                 global tables version 2019.11.21, instead of version 2017.11.29 (Legacy).",
+            )),
             Self::BulkOperation(arn) => Err(ApiError::resource_not_found(arn)),
             Self::List(member) => Ok(Reply::object(|body| body.member(member).array(|_| {}))),
         }

@@ -65,6 +65,7 @@ pub mod resource_policy;
 pub mod scaling;
 pub mod scan;
 mod settings;
+mod shape;
 pub mod statement;
 pub mod streams;
 mod table;

@@ -31,12 +31,5 @@ const TAGGING: &[&str] = &[
     "UntagResources",
 ];
 
-const DYNAMODB: &[&str] = &[
-    "CancelBulkOperation",
-    "CreateGlobalTable",
-    "SearchVectors",
-    "StartBulkPutItems",
-    "UpdateGlobalTable",
-    "UpdateGlobalTableSettings",
-    "UpdateTableReplicaAutoScaling",
-];
+const DYNAMODB: &[&str] =
+    &["CancelBulkOperation", "SearchVectors", "StartBulkPutItems", "UpdateTableReplicaAutoScaling"];
