@@ -59,7 +59,8 @@ pub(crate) async fn start(
         partitions: here.first_partitions(),
         shortest_period: here.settings().shortest_export,
     };
-    match catalog::propose(here, start.validate(here.service(), occasion)?).await? {
+    let command = here.view(|view| start.validate(&view.catalog, here.service(), occasion))?;
+    match catalog::propose(here, command).await? {
         Ok(Outcome::Job(job)) => Ok(transfer::described(&job, here.service())),
         Ok(_) => Err(ApiError::internal().into()),
         Err(refusal) => Err(start.refused(&refusal).into()),
@@ -153,7 +154,7 @@ async fn attempt(here: &impl Environment, id: JobId, is_last: bool) -> u32 {
     let Some(job) = job.filter(|job| is_current && job.end.is_none()) else { return 0 };
     let mut noted = Noting { id, progress: job.progress.clone() };
     let stopped = match &job.task {
-        JobKind::Export(export) => export::run(here, &job, *export, &mut noted).await,
+        JobKind::Export(export) => export::run(here, &job, export, &mut noted).await,
         JobKind::Import(import) => import::run(here, &job, import, &mut noted).await,
     };
     let ending = match stopped {

@@ -42,6 +42,10 @@ impl Wording {
 }
 
 impl PlaceholderMembers {
+    pub(crate) const fn new(names: Option<Entries<String>>, values: Option<NamedValues>) -> Self {
+        Self { names, values }
+    }
+
     /// Reads the member if it is one of these, and skips it if it is not.
     pub(crate) fn read<'de, A: MapAccess<'de>>(
         &mut self,

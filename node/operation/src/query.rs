@@ -194,7 +194,7 @@ fn conditions(
 }
 
 /// What keys must be is said by the condition on them, which decides what is read.
-fn check_filter(
+pub(crate) fn check_filter(
     filter: &ItemCondition,
     keys: &KeyAttributes,
     legacy: bool,

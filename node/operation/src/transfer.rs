@@ -6,7 +6,7 @@
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use stator_catalog::{Command, Refusal};
+use stator_catalog::{Catalog, Command, Refusal};
 use stator_model::UnixMillis;
 use stator_model::transfer::Job;
 use stator_protocol::{ApiError, JsonWriter};
@@ -16,11 +16,13 @@ use crate::{Look, Operation, Reply, Request, ServiceInfo, TableReference};
 mod describe;
 mod description;
 mod export_table;
+mod filter;
 mod import_table;
 mod place;
 
 pub use describe::Describe;
 pub use description::job_arn;
+pub use filter::ExportFilter;
 pub use import_table::checked_item;
 
 /// The shortest period of an incremental export in the service.
@@ -114,9 +116,14 @@ impl Start {
     ///
     /// # Errors
     /// Those of the operation for the ARN of a table elsewhere.
-    pub fn validate(&self, service: &ServiceInfo, occasion: Occasion) -> Result<Command, ApiError> {
+    pub fn validate(
+        &self,
+        catalog: &Catalog,
+        service: &ServiceInfo,
+        occasion: Occasion,
+    ) -> Result<Command, ApiError> {
         match self {
-            Self::Export(input) => input.validate(service, occasion),
+            Self::Export(input) => input.validate(catalog, service, occasion),
             Self::Import(input) => input.validate(service, occasion),
         }
         .map(Command::Job)

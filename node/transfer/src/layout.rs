@@ -48,6 +48,8 @@ pub struct Summary<'a> {
     pub table_id: &'a str,
     /// `S3Bucket`.
     pub bucket: &'a str,
+    /// `S3SseKmsKeyId`.
+    pub kms_key: Option<&'a str>,
     /// When the export was requested.
     pub started: UnixMillis,
     /// When it was complete.
@@ -142,8 +144,11 @@ impl Layout<'_> {
                 Some(prefix) => json.member("s3Prefix").text(prefix),
                 None => json.member("s3Prefix").json("null"),
             }
-            json.member("s3SseAlgorithm").text("AES256");
-            json.member("s3SseKmsKeyId").json("null");
+            json.member("s3SseAlgorithm").text(summary.kms_key.map_or("AES256", |_| "KMS"));
+            match summary.kms_key {
+                Some(key) => json.member("s3SseKmsKeyId").text(key),
+                None => json.member("s3SseKmsKeyId").json("null"),
+            }
             json.member("manifestFilesS3Key").text(&self.own(&format!("{FILES}.json")));
             json.member("billedSizeBytes").integer(summary.bytes);
             json.member("itemCount").integer(summary.items);

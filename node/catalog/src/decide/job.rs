@@ -33,7 +33,7 @@ impl Catalog {
     ) -> Result<Decision, Refusal> {
         match command {
             JobCommand::Export { new, table, export, shortest } => {
-                self.begin_export(new, table, (*export, *shortest), now)
+                self.begin_export(new, table, (export.clone(), *shortest), now)
             }
             JobCommand::Import { new, table, import } => self.begin_import(new, table, import, now),
             JobCommand::Advance(id, progress) => Ok(put(Vec::new(), self.advanced(*id, progress)?)),
@@ -53,7 +53,8 @@ impl Catalog {
         now: UnixMillis,
     ) -> Result<Decision, Refusal> {
         if let Some(known) = self.job_of_token(new, true, now) {
-            let is_same = known.export().is_some_and(|known| is_same_request(*known, export));
+            let is_same =
+                known.export().is_some_and(|known| is_same_request(known, export.clone()));
             return repeated(
                 known,
                 is_same && known.table.name == name && known.place == new.place,
@@ -63,6 +64,10 @@ impl Catalog {
         let earliest = table.window_start(now).filter(|_| table.status != TableStatus::Deleting);
         let earliest = earliest.ok_or_else(|| JobRefusal::NoRecovery(name.to_owned()))?;
         self.check_level(true, FeatureLevel::ARCHIVE)?;
+        self.check_level(
+            export.filter.is_some() || export.kms_key.is_some(),
+            FeatureLevel::EXPORT_OPTIONS,
+        )?;
         check_extent(export.extent, shortest, (table.created, earliest), now)?;
         if self.jobs_under_way().filter_map(|job| job.export()).count() >= EXPORTS {
             return Err(JobRefusal::TooManyExports.into());
@@ -176,12 +181,12 @@ fn repeated(known: &Arc<Job>, is_same: bool) -> Result<Decision, Refusal> {
 }
 
 /// Whether two requests asked for the same. If they named no time, they came at different ones.
-fn is_same_request(known: Export, mut asked: Export) -> bool {
+fn is_same_request(known: &Export, mut asked: Export) -> bool {
     if !asked.is_timed {
         let (Extent::Full(end) | Extent::Incremental { to: end, .. }) = &mut asked.extent;
         (_, *end) = known.extent.span();
     }
-    known == asked
+    *known == asked
 }
 
 fn check_extent(

@@ -59,6 +59,11 @@ struct ExportRecord {
     is_typed: bool,
     #[prost(bool, tag = "6")]
     is_timed: bool,
+    /// From [`FeatureLevel::EXPORT_OPTIONS`] on, like the next.
+    #[prost(string, optional, tag = "7")]
+    filter: Option<String>,
+    #[prost(string, optional, tag = "8")]
+    kms_key: Option<String>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -122,7 +127,7 @@ struct EndRecord {
 pub(crate) fn encode(job: &Job) -> Bytes {
     let Place { bucket, owner, prefix } = job.place.clone();
     let (export, import) = match &job.task {
-        Task::Export(export) => (Some(ExportRecord::new(*export)), None),
+        Task::Export(export) => (Some(ExportRecord::new(export.clone())), None),
         Task::Import(import) => (None, Some(ImportRecord::new(import))),
     };
     let record = Record {
@@ -168,7 +173,7 @@ const fn wrong(field: &'static str) -> Error {
 }
 
 impl ExportRecord {
-    const fn new(Export { format, extent, is_typed, is_timed }: Export) -> Self {
+    fn new(Export { format, extent, is_typed, is_timed, filter, kms_key }: Export) -> Self {
         let (UnixMillis(from), UnixMillis(to)) = extent.span();
         let format = match format {
             ExportFormat::DynamoDbJson => 1,
@@ -179,10 +184,10 @@ impl ExportRecord {
             Extent::Incremental { view: ExportView::NewImage, .. } => 2,
             Extent::Incremental { view: ExportView::NewAndOldImages, .. } => 3,
         };
-        Self { format, extent, from, to, is_typed, is_timed }
+        Self { format, extent, from, to, is_typed, is_timed, filter, kms_key }
     }
 
-    const fn read(self) -> Result<Export, Error> {
+    fn read(self) -> Result<Export, Error> {
         let (from, to) = (UnixMillis(self.from), UnixMillis(self.to));
         let format = match self.format {
             1 => ExportFormat::DynamoDbJson,
@@ -195,7 +200,14 @@ impl ExportRecord {
             3 => Extent::Incremental { from, to, view: ExportView::NewAndOldImages },
             _ => return Err(wrong("extent")),
         };
-        Ok(Export { format, extent, is_typed: self.is_typed, is_timed: self.is_timed })
+        Ok(Export {
+            format,
+            extent,
+            is_typed: self.is_typed,
+            is_timed: self.is_timed,
+            filter: self.filter,
+            kms_key: self.kms_key,
+        })
     }
 }
 

@@ -24,7 +24,7 @@ pub(crate) async fn period(
     here: &impl Environment,
     archive: &Archive,
     table: &TableDescription,
-    export: Export,
+    export: &Export,
 ) -> Result<(Timestamp, Timestamp), Option<String>> {
     let (from, to) = export.extent.span();
     // IMPORTANT: partitions must not be closed at a moment that is still to come.

@@ -14,7 +14,7 @@ use stator_model::{
     ArchivedTable, DEFAULT_STORE, ItemView, KeyRange, KeySchema, Location, Timestamp, Until,
     is_same_item, planted, to_item,
 };
-use stator_operation::transfer::job_arn;
+use stator_operation::transfer::{ExportFilter, job_arn};
 use stator_transfer::{DataFile, Layout, NetChange, Summary};
 
 use super::rights::Rights;
@@ -29,12 +29,16 @@ const FILE_BYTES: usize = 24 << 20;
 pub(super) async fn run(
     here: &impl Environment,
     job: &Job,
-    export: Export,
+    export: &Export,
     noted: &mut Noting,
 ) -> Result<(), Stop> {
-    let opened = place::open(here, &job.place).await?;
+    let opened = place::open(here, &job.place).await?.with_key(here, export.kms_key.as_deref())?;
+    // The table may have been replaced between the check of the request and the decision.
+    let filter = ExportFilter::new(export.filter.as_deref(), &job.table).map_err(|error| {
+        Stop::Ended(Ending::failed("ValidationError", error.message().unwrap_or_default()))
+    })?;
     let (id, bucket) = (job.id.to_string(), &*opened.bucket);
-    let Export { format, extent, .. } = export;
+    let Export { format, extent, .. } = *export;
     let layout = Layout { prefix: job.place.prefix.as_deref(), id: &id, format, extent };
     if opened.is_archive(&layout.started()) {
         return Err(place::denied("S3Prefix lies in the archive of a cluster".to_owned()));
@@ -53,11 +57,13 @@ pub(super) async fn run(
             period
         }
     };
-    let mut source = Source::open(&store.archive, job, (extent, period), &noted.progress).await?;
+    let left =
+        filter.range.intersect(&KeyRange { start: noted.progress.cursor.clone(), end: None });
+    let mut source = Source::open(&store.archive, job, (extent, period), left).await?;
     let mut part = Part::new(job, export, noted.progress.clone());
     while let Some(records) = source.next().await? {
         for record in records {
-            part.add(record);
+            part.add(record, &filter);
             if part.is_full(here.settings().transfer.first_file_bytes) {
                 noted.part(here, part.store(bucket, &layout).await?).await?;
                 part = Part::new(job, export, noted.progress.clone());
@@ -76,6 +82,7 @@ pub(super) async fn run(
         table_arn: &here.service().table_arn(&job.table.name),
         table_id: &job.table.id.to_string(),
         bucket: &job.place.bucket,
+        kms_key: export.kms_key.as_deref(),
         started: job.id.started,
         ended: here.wall(),
         items: progress.items,
@@ -107,6 +114,7 @@ impl From<Error> for Stop {
 }
 
 enum Source<'a> {
+    Nothing,
     Items(Box<Walk<'a>>),
     Changes(NetChanges),
 }
@@ -117,16 +125,17 @@ enum Record {
 }
 
 impl<'a> Source<'a> {
-    /// The records behind those that are done.
+    /// The records of a range.
     async fn open(
         archive: &'a Archive,
         job: &Job,
         (extent, period): (Extent, (Timestamp, Timestamp)),
-        done: &Progress,
+        range: KeyRange,
     ) -> Result<Self, Error> {
         let table = ArchivedTable::of(archive.cluster(), &job.table);
-        let range = KeyRange { start: done.cursor.clone(), end: None };
+
         Ok(match extent {
+            _ if range.is_empty() => Self::Nothing,
             Extent::Full(_) => Self::Items(
                 archive.walk(archive.plan(&table, &range, Until::At(period.1)).await?).into(),
             ),
@@ -138,6 +147,7 @@ impl<'a> Source<'a> {
 
     async fn next(&mut self) -> Result<Option<Vec<Record>>, Error> {
         Ok(match self {
+            Self::Nothing => None,
             Self::Items(walk) => {
                 let record = |(location, item)| Record::Item(location, item);
                 walk.next().await?.map(|items| items.into_iter().map(record).collect())
@@ -159,7 +169,7 @@ struct Part {
 }
 
 impl Part {
-    fn new(job: &Job, export: Export, progress: Progress) -> Self {
+    fn new(job: &Job, export: &Export, progress: Progress) -> Self {
         Self {
             file: DataFile::new(export.format),
             progress,
@@ -176,15 +186,18 @@ impl Part {
             || self.file.packed_bytes() >= FILE_BYTES
     }
 
-    fn add(&mut self, record: Record) {
+    fn add(&mut self, record: Record, filter: &ExportFilter) {
         let location = match record {
             Record::Item(location, item) => {
-                self.file.item(&item);
-                self.count([Some(&item), None]);
+                if filter.passes(&item) {
+                    let item = filter.project(&item);
+                    self.file.item(&item);
+                    self.count([Some(&item), None]);
+                }
                 location
             }
             Record::Change(change) => {
-                self.add_change(&change);
+                self.add_change(&change, filter);
                 change.location
             }
         };
@@ -194,12 +207,15 @@ impl Part {
         }
     }
 
-    /// An item that is as it was has no net change, and no record.
-    fn add_change(&mut self, Change { at, old, new, .. }: &Change) {
-        let Some(any) = new.as_ref().or(old.as_ref()) else { return };
+    /// An item that is as it was has no net change, and no record. The filter judges the new image, or the old one of a delete.
+    fn add_change(&mut self, Change { at, old, new, .. }: &Change, filter: &ExportFilter) {
+        let Some(any) = new.as_ref().or(old.as_ref()).filter(|it| filter.passes(it)) else {
+            return;
+        };
         if old.as_ref().zip(new.as_ref()).is_some_and(|(old, new)| is_same_item(old, new)) {
             return;
         }
+        let [old, new] = [old, new].map(|image| image.as_ref().map(|it| filter.project(it)));
         let images = [old.as_ref().filter(|_| self.has_old_images), new.as_ref()];
         let [old, new] = images.map(|image| image.map(|it| it as &dyn ItemView));
         let keys = &self.keys.key_attributes(&to_item(any));

@@ -22,6 +22,19 @@ pub(super) struct Opened {
 }
 
 impl Opened {
+    /// The same bucket, whose uploads ask for this key of KMS.
+    pub(super) fn with_key(self, here: &impl Environment, key: Option<&str>) -> Result<Self, Stop> {
+        let Some(key) = key else { return Ok(self) };
+        if self.store.uri.kind != StoreKind::S3 {
+            let why = "S3SseAlgorithm KMS needs an object store with an s3:// URI";
+            return Err(Stop::Ended(Ending::failed("S3InvalidArgument", why)));
+        }
+        let mut whole = ObjectStore::clone(&self.store);
+        whole.uri.prefix.clear();
+        whole.s3.kms_key = Some(key.to_owned());
+        Ok(Self { bucket: here.connect(&whole)?, ..self })
+    }
+
     /// Whether a key lies in the archive of a cluster, where jobs neither read nor write.
     pub(super) fn is_archive(&self, key: &str) -> bool {
         let is_cluster = |rest: &str| rest.split_once('/').is_some_and(|(it, _)| is_cluster(it));
@@ -76,6 +89,7 @@ pub(super) fn at_first(error: BucketError) -> Stop {
     } else if says(&[
         "403 Forbidden",
         "401 Unauthorized",
+        "<Code>KMS.",
         "Permission denied",
         "Not a directory",
         "File name too long",

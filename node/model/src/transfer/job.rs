@@ -83,7 +83,7 @@ pub enum Task {
 }
 
 /// What an export writes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Export {
     /// The format of its files.
     pub format: ExportFormat,
@@ -93,6 +93,10 @@ pub struct Export {
     pub is_typed: bool,
     /// Whether the request named the last moment of the extent. If not, that is when the request came.
     pub is_timed: bool,
+    /// `FilterSpecification`, in JSON.
+    pub filter: Option<String>,
+    /// The key of KMS that each upload asks the object store to encrypt with.
+    pub kms_key: Option<String>,
 }
 
 /// What an import reads.

@@ -62,7 +62,13 @@ fn write_export(description: &mut JsonWriter, job: &Job, export: &Export, servic
     description.member("S3Bucket").text(&job.place.bucket);
     optional(description, "S3BucketOwner", job.place.owner.as_deref());
     optional(description, "S3Prefix", job.place.prefix.as_deref());
-    description.member("S3SseAlgorithm").text("AES256");
+    description.member("S3SseAlgorithm").text(if export.kms_key.is_some() {
+        "KMS"
+    } else {
+        "AES256"
+    });
+    optional(description, "S3SseKmsKeyId", export.kms_key.as_deref());
+    export.filter.iter().for_each(|json| description.member("FilterSpecification").json(json));
     description.member("DestinationType").text("S3");
     description.member("ExportFormat").text(export.format.name());
     optional(description, "ExportType", export.is_typed.then(|| export_type(export)));

@@ -2,20 +2,21 @@
 //! ("ExportTableToPointInTime", API reference).
 
 use serde::de::MapAccess;
-use stator_catalog::{JobCommand, JobRefusal, NewJob, Refusal};
+use stator_catalog::{Catalog, JobCommand, JobRefusal, NewJob, Refusal};
 use stator_model::UnixMillis;
+use stator_model::limits::KMS_KEY_CHARS;
 use stator_model::transfer::{Export, ExportFormat, ExportView, Extent, Place};
 use stator_protocol::{ApiError, JsonKind, Moment, Scope, Shape, parse, read_members};
 
+use super::filter::{ExportFilter, FilterMembers};
 use super::place::{PlaceMembers, check_folders, check_token};
 use super::{Occasion, invalid_request};
 use crate::constraint::{Violations, none_refused};
 use crate::options::Choice;
 use crate::{ServiceInfo, TableReference, refusal};
 
-const OPERATION: &str = "ExportTableToPointInTime";
-/// Parameters of the API that do not work here yet, whatever they say.
-const NOT_YET: &[&str] = &["FilterSpecification", "S3SseKmsKeyId"];
+/// The key that S3 uses if `KMS` names none.
+const MANAGED_KEY: &str = "alias/aws/s3";
 
 #[derive(Default)]
 struct Members {
@@ -27,7 +28,8 @@ struct Members {
     format: Option<String>,
     export_type: Option<String>,
     incremental: Option<Specification>,
-    present: Vec<&'static str>,
+    filter: Option<FilterMembers>,
+    kms_key: Option<String>,
 }
 
 impl Shape for Members {
@@ -48,7 +50,9 @@ impl Shape for Members {
             "ExportFormat" => member.set(&mut it.format),
             "ExportType" => member.set(&mut it.export_type),
             "IncrementalExportSpecification" => member.set(&mut it.incremental),
-            _ => member.note(NOT_YET, &mut it.present),
+            "FilterSpecification" => member.set(&mut it.filter),
+            "S3SseKmsKeyId" => member.set(&mut it.kms_key),
+            _ => member.ignore(),
         })?;
         Ok(it)
     }
@@ -121,11 +125,13 @@ pub struct Input {
     /// The start and the view of an incremental export.
     since: Option<(UnixMillis, ExportView)>,
     until: Option<UnixMillis>,
+    filter: Option<String>,
+    kms_key: Option<String>,
 }
 
 impl Input {
     pub(super) fn parse(body: &[u8]) -> Result<Self, ApiError> {
-        let mut it: Members = parse(body)?;
+        let it: Members = parse(body)?;
         let mut violations = Violations::new();
         let arn = violations.required("tableArn", it.table_arn);
         arn.iter().for_each(|arn| violations.length("tableArn", arn, 1, 1024));
@@ -136,10 +142,9 @@ impl Input {
         let export_type = violations.choice("exportType", it.export_type.as_deref());
         let view = it.incremental.as_ref().and_then(|it| it.view.as_deref());
         let view = violations.choice("incrementalExportSpecification.exportViewType", view);
+        it.kms_key.iter().for_each(|key| violations.length("s3SseKmsKeyId", key, 1, KMS_KEY_CHARS));
         violations.finish()?;
 
-        it.present.extend((algorithm == Some(Algorithm::Kms)).then_some("S3SseAlgorithm KMS"));
-        none_refused(OPERATION, &it.present)?;
         let table =
             TableReference::of_tables(arn).map_err(|_| invalid_request("Table ARN is invalid."))?;
         let (from, until) =
@@ -152,6 +157,8 @@ impl Input {
         Ok(Self {
             table,
             token: it.token,
+            filter: it.filter.map(FilterMembers::check).transpose()?,
+            kms_key: kms_key(algorithm, it.kms_key).map_err(invalid_request)?,
             place,
             format: format.unwrap_or_default(),
             is_typed: export_type.is_some(),
@@ -162,10 +169,15 @@ impl Input {
 
     pub(super) fn validate(
         &self,
+        catalog: &Catalog,
         service: &ServiceInfo,
         occasion: Occasion,
     ) -> Result<JobCommand, ApiError> {
         let table = self.table.local_name(service)?.to_owned();
+        let (filter, kms_key) = (self.filter.clone(), self.kms_key.clone());
+        if let Some(table) = catalog.table_by_name(&table) {
+            ExportFilter::new(filter.as_deref(), table)?;
+        }
         // The end of the current second, so that the export has all that was written before the request.
         let to = self.until.unwrap_or(UnixMillis(occasion.now.whole_second().0 + 1000));
         let extent = match self.since {
@@ -181,7 +193,7 @@ impl Input {
                 tag: occasion.tag,
             },
             table,
-            export: Export { format, extent, is_typed, is_timed },
+            export: Export { format, extent, is_typed, is_timed, filter, kms_key },
             shortest: occasion.shortest_period,
         })
     }
@@ -240,5 +252,20 @@ fn moments(
             }
             Some(_) | None => Ok((from, to)),
         },
+    }
+}
+
+/// The key that a request names, or the rule that it breaks.
+fn kms_key(
+    algorithm: Option<Algorithm>,
+    key: Option<String>,
+) -> Result<Option<String>, &'static str> {
+    match (algorithm == Some(Algorithm::Kms), key) {
+        (false, None) => Ok(None),
+        (false, Some(_)) => Err("S3SseKmsKeyId requires S3SseAlgorithm KMS"),
+        (true, Some(key)) if !key.bytes().all(|byte| byte.is_ascii_graphic()) => {
+            Err("S3SseKmsKeyId must be the id, the alias or the ARN of a key")
+        }
+        (true, key) => Ok(Some(key.unwrap_or_else(|| MANAGED_KEY.to_owned()))),
     }
 }

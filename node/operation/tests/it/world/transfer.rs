@@ -30,7 +30,7 @@ impl World {
             partitions: PARTITIONS,
             shortest_period: SHORTEST_PERIOD,
         };
-        let decided = self.decide(&start.validate(&self.service, occasion)?);
+        let decided = self.decide(&start.validate(&self.catalog, &self.service, occasion)?);
         let outcome = decided.map_err(|refusal| start.refused(&refusal))?;
         let Outcome::Job(job) = outcome else { panic!("{outcome:?}") };
         Ok(transfer::described(&job, &self.service))
