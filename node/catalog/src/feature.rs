@@ -71,6 +71,8 @@ impl FeatureLevel {
     pub const READ_INDEXES: Self = Self(14);
     /// An export may have a filter, and a key of KMS.
     pub const EXPORT_OPTIONS: Self = Self(14);
+    /// Replicas of a global table may have overrides, and may be disassociated.
+    pub const REPLICA_SETTINGS: Self = Self(14);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(15);
 

@@ -75,6 +75,6 @@ pub use placement::REPLICAS;
 pub use record::backup::{decode_about, decode_backup, encode_about, encode_backup};
 pub use region::{RegionCommand, RegionRefusal};
 pub use replicas::{ReplicaCommand, ReplicaRefusal};
-pub use scaling::{ScalingCommand, ScalingRefusal, TargetUpdate};
+pub use scaling::{ReplicaTarget, ScalingCommand, ScalingRefusal, TargetUpdate};
 pub use split::{SplitCommand, SplitRefusal};
 pub use trigger::{KinesisChange, TriggerCommand, TriggerRefusal};

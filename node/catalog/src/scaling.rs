@@ -1,6 +1,6 @@
 //! Commands about auto-scaling: clients set the targets of a table, and the operator changes its units.
 
-use stator_model::scaling::{Dimension, ScalingPolicy, Suspended};
+use stator_model::scaling::{Dimension, ScalableTarget, ScalingPolicy, Suspended};
 use stator_model::{TagUpdate, Tags};
 
 /// A command about the auto-scaling of one table.
@@ -8,6 +8,8 @@ use stator_model::{TagUpdate, Tags};
 pub enum ScalingCommand {
     /// A client changes a target.
     Target(Dimension, TargetUpdate),
+    /// A client sets targets of a global table.
+    Replicas(Vec<ReplicaTarget>),
     /// The operator changes units that have a target, whatever owns the table.
     Units {
         /// The global index whose units they are.
@@ -17,6 +19,17 @@ pub enum ScalingCommand {
         /// The new ones.
         to: (u64, u64),
     },
+}
+
+/// A target of a global table.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReplicaTarget {
+    /// The region whose reads it scales; `None` for the writes of all.
+    pub region: Option<String>,
+    /// The global index whose units they are.
+    pub index: Option<String>,
+    /// `None` removes it.
+    pub target: Option<ScalableTarget>,
 }
 
 /// What becomes of a target.

@@ -163,6 +163,7 @@ const fn depends_on_tables(request: &Request) -> bool {
             | Look::GetResourcePolicy(_)
             | Look::ListStreams(_)
             | Look::Disabled(_)
+            | Look::ReplicaScaling(_)
             | Look::Kinesis(_)
             | Look::DescribeInsights(_)
             | Look::ListInsights(_)
@@ -224,6 +225,7 @@ async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply
         | Alteration::UntagResource(_)
         | Alteration::Kinesis(_)
         | Alteration::Insights(_)
+        | Alteration::ReplicaScaling(_)
         | Alteration::Scaling(_) => (None, None),
     };
     let command = here.view(|picture| alteration.validate(&picture.catalog, here.service()))?;
@@ -239,6 +241,7 @@ async fn alter(here: &impl Environment, alteration: &Alteration) -> Result<Reply
         Alteration::UpdateTable(_)
         | Alteration::Kinesis(_)
         | Alteration::Insights(_)
+        | Alteration::ReplicaScaling(_)
         | Alteration::UpdateTimeToLive(_)
         | Alteration::TagResource(_)
         | Alteration::UntagResource(_)

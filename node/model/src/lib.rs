@@ -39,6 +39,7 @@ pub mod key_attributes;
 pub mod limits;
 pub mod number;
 pub mod object_store;
+pub mod overrides;
 pub mod pause;
 #[cfg(debug_assertions)]
 pub mod planted;

@@ -6,7 +6,11 @@
 //!
 //! No member rules. Each sends the others all [`Member`]s that it knows, and of two phases the later one counts.
 
-use crate::{LastWrite, RegionId, Stamp, TableDescription, TableId, Timestamp};
+use crate::overrides::{Overrides, Setting, SettingValue};
+use crate::{
+    Access, LastWrite, RegionId, Stamp, TableDefinition, TableDescription, TableId, Timestamp,
+    UnixMillis,
+};
 
 #[cfg(test)]
 mod tests;
@@ -83,6 +87,8 @@ pub struct Link {
     pub differs: Option<String>,
     /// Whether its table had deletion protection when it answered last.
     pub is_protected: bool,
+    /// Whether its table has yet to be seen with its overrides.
+    pub is_updating: bool,
 }
 
 /// When the settings that all members share were changed last, each group for itself. The greater number is the later change.
@@ -129,6 +135,10 @@ pub struct Replication {
     pub is_shipped_current: bool,
     /// When shared settings were changed.
     pub changed: SettingsChanged,
+    /// The settings in which members differ.
+    pub overrides: Overrides,
+    /// Whether the table here is not protected against disassociation.
+    pub may_disassociate: bool,
 }
 
 /// Why a region cannot be added or removed.
@@ -140,6 +150,9 @@ pub enum MemberRefusal {
     /// It has none.
     #[error("region {0} has no replica")]
     NotFound(String),
+    /// Its table cannot have a setting that is to be overridden.
+    #[error("the replica cannot override {0:?}")]
+    NoSuchSetting(Setting),
     /// Its table has deletion protection.
     #[error("the table {table} has deletion protection in region {region}: disable that first")]
     Protected {
@@ -200,6 +213,8 @@ impl Replication {
             shipped: Timestamp::ZERO,
             is_shipped_current: false,
             changed: SettingsChanged::default(),
+            overrides: Overrides::default(),
+            may_disassociate: false,
         }
     }
 
@@ -324,6 +339,53 @@ impl Replication {
             && found.is_none_or(|found| rank(write) > rank(found))
     }
 
+    /// The number of a change that is made here now, after that with the number `last`.
+    pub fn next_change(&self, last: u64, now: UnixMillis) -> u64 {
+        // Changes of one millisecond in two regions must differ.
+        let region = self.here().region.bytes();
+        let region =
+            region.fold(0_u16, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
+        now.0.max((last >> 16) + 1) << 16 | u64::from(region)
+    }
+
+    /// The same for a change of overrides.
+    pub fn next_override(&self, now: UnixMillis) -> u64 {
+        self.next_change(self.overrides.changed(), now)
+    }
+
+    /// Gives the replica of a region settings of its own. `table` is that of this region.
+    ///
+    /// # Errors
+    /// If there is no such replica, or it cannot have one of them.
+    pub fn set_overrides(
+        &mut self,
+        region: &str,
+        settings: &[(Setting, SettingValue)],
+        table: &TableDefinition,
+        now: UnixMillis,
+    ) -> Result<(), MemberRefusal> {
+        let (change, is_global) = (self.next_override(now), self.is_global());
+        let found = self
+            .members
+            .iter_mut()
+            .find(|(it, _)| it.region == region && it.phase <= Phase::Active);
+        let (member, link) = found
+            .filter(|_| is_global)
+            .ok_or_else(|| MemberRefusal::NotFound(region.to_owned()))?;
+        let scaling = self.overrides.applied(member, table.clone()).settings.auto_scaling;
+        for (setting, value) in settings {
+            let is_scaled = matches!(setting, Setting::ReadUnits(_))
+                && scaling.target(setting.index(), Access::Read).is_some();
+            let shared = setting
+                .of(table)
+                .filter(|_| !is_scaled)
+                .ok_or_else(|| MemberRefusal::NoSuchSetting(setting.clone()))?;
+            self.overrides.set((setting, member), value.clone(), shared, change);
+            link.is_updating = true;
+        }
+        Ok(())
+    }
+
     /// Has a region join.
     ///
     /// # Errors
@@ -363,6 +425,7 @@ impl Replication {
     /// Takes in what another member knows.
     pub fn learn(&mut self, other: &Self) {
         other.members().for_each(|(_, member, _)| self.know(member));
+        self.overrides.learn(&other.overrides);
     }
 
     fn know(&mut self, other: &Member) {
@@ -412,6 +475,7 @@ impl Replication {
             return;
         }
         self.members.iter_mut().for_each(|(member, _)| member.phase = Phase::Gone);
+        (self.overrides, self.may_disassociate) = (Overrides::default(), false);
         let here = self.here();
         let lives = self.members().filter(|(_, it, _)| it.region == here.region);
         // IMPORTANT: in a new life, so that no former member takes it for one of theirs.

@@ -118,7 +118,8 @@ pub const OPERATIONS: &[OperationSpec] = &[
     spec!(Control, Disabled(DisabledOperation::DescribeGlobalTable)),
     spec!(Control, Disabled(DisabledOperation::DescribeGlobalTableSettings)),
     spec!(Control, Disabled(DisabledOperation::ListGlobalTables)),
-    spec!(Control, Disabled(DisabledOperation::DescribeTableReplicaAutoScaling)),
+    spec!(Control, DescribeTableReplicaAutoScaling),
+    spec!(Control, UpdateTableReplicaAutoScaling),
     spec!(Control, Disabled(DisabledOperation::DescribeBulkOperation)),
     spec!(Control, Disabled(DisabledOperation::ListBulkOperations)),
     OperationSpec {

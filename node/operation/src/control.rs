@@ -40,6 +40,8 @@ pub enum Look {
     Scaling(scaling::Describe),
     /// An operation that describes a feature which cannot be enabled here.
     Disabled(disabled::Input),
+    /// DescribeTableReplicaAutoScaling.
+    ReplicaScaling(scaling::replicas::Describe),
     /// DescribeKinesisStreamingDestination.
     Kinesis(kinesis::Describe),
     /// DescribeContributorInsights.
@@ -74,7 +76,8 @@ impl Look {
             Self::Kinesis(input) => input.reply(catalog, service)?,
             Self::DescribeInsights(subject) => subject.describe(catalog, service)?,
             Self::ListInsights(input) => input.reply(catalog, service)?,
-            Self::Disabled(input) => input.reply(catalog, service)?,
+            Self::Disabled(input) => input.reply()?,
+            Self::ReplicaScaling(input) => input.reply(catalog, service)?,
             Self::Transfer(input) => input.reply(catalog, service)?,
             Self::Scaling(input) => input.reply(catalog, service)?,
         })
@@ -100,6 +103,8 @@ pub enum Alteration {
     Kinesis(Arc<kinesis::Change>),
     /// UpdateContributorInsights.
     Insights(Arc<insights::Update>),
+    /// UpdateTableReplicaAutoScaling.
+    ReplicaScaling(Arc<scaling::replicas::Update>),
 }
 
 impl Alteration {
@@ -114,6 +119,7 @@ impl Alteration {
             Self::Scaling(input) => Operation::Scaling(input.operation()),
             Self::Kinesis(input) => Operation::Kinesis(input.operation),
             Self::Insights(_) => Operation::UpdateContributorInsights,
+            Self::ReplicaScaling(_) => Operation::UpdateTableReplicaAutoScaling,
         }
     }
 
@@ -128,6 +134,7 @@ impl Alteration {
             Self::Scaling(input) => input.table(),
             Self::Kinesis(input) => &input.table,
             Self::Insights(input) => &input.subject.table,
+            Self::ReplicaScaling(input) => &input.table,
         }
     }
 
@@ -144,6 +151,7 @@ impl Alteration {
             Self::ResourcePolicy(change) => return change.validate(catalog, service),
             Self::Scaling(input) => input.validate(service),
             Self::Kinesis(input) => input.validate(service, None),
+            Self::ReplicaScaling(input) => input.validate(service),
             Self::Insights(input) => input.validate(catalog, service),
         }?;
         match catalog.table_by_name(self.table().name()).filter(|it| it.loading.is_some()) {
@@ -162,6 +170,7 @@ impl Alteration {
             Self::Scaling(input) => input.refused(refusal),
             Self::Kinesis(input) => input.refused(refusal),
             Self::Insights(_) => insights::Update::refused(refusal),
+            Self::ReplicaScaling(_) => scaling::replicas::refused(refusal),
         }
     }
 
@@ -175,6 +184,7 @@ impl Alteration {
             Self::Scaling(input) => input.reply(service),
             Self::Kinesis(input) => input.reply(),
             Self::Insights(input) => input.reply(&table.table),
+            Self::ReplicaScaling(_) => scaling::replicas::described(&table.table),
         }
     }
 }

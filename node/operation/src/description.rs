@@ -13,7 +13,7 @@ use stator_protocol::JsonWriter;
 
 use crate::backups::restore;
 use crate::streams::label;
-use crate::{ServiceInfo, settings};
+use crate::{ServiceInfo, overrides, settings};
 
 /// What a table holds, as far as is known. The service renews these every six hours or so.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -142,15 +142,11 @@ impl DescribedTable {
     fn write_replicas(&self, description: &mut JsonWriter) {
         let Some(members) = self.table.global() else { return };
         description.member("GlobalTableVersion").text("2019.11.21");
+        description.member("GlobalTableSettingsReplicationMode").text("ENABLED_WITH_OVERRIDES");
+        description.member("DisassociationProtectionEnabled").flag(!members.may_disassociate);
         description.member("Replicas").array(|list| {
             for (_, member, link) in members.peers() {
-                list.object(|replica| {
-                    replica.member("RegionName").text(&member.region);
-                    replica.member("ReplicaStatus").text(member.status(link).name());
-                    if let Some(problem) = &link.problem {
-                        replica.member("ReplicaStatusDescription").text(problem);
-                    }
-                });
+                list.object(|replica| overrides::write_replica(replica, &self.table, member, link));
             }
         });
     }

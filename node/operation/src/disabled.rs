@@ -26,8 +26,7 @@ pub enum DisabledOperation {
     DescribeGlobalTableSettings,
     /// ListGlobalTables.
     ListGlobalTables,
-    /// DescribeTableReplicaAutoScaling.
-    DescribeTableReplicaAutoScaling,
+
     /// DescribeBulkOperation.
     DescribeBulkOperation,
     /// ListBulkOperations.
@@ -36,7 +35,6 @@ pub enum DisabledOperation {
 
 shape! {
     struct Members as "Request" {
-        "TableName" => table: String,
         "GlobalTableName" => global_table: String,
         "ReplicationGroup" => group: AnyList,
         "ReplicaUpdates" => updates: Vec<ReplicaUpdate>,
@@ -56,8 +54,6 @@ shape! {
 /// A request, checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// DescribeTableReplicaAutoScaling.
-    ReplicaScaling(TableReference),
     /// DescribeGlobalTable, with the name.
     GlobalTable(String),
     /// A request for a new replica of such a table.
@@ -99,9 +95,6 @@ impl Input {
                 violations.at_least("limit", it.limit.unwrap_or(1), 1);
                 Self::List("GlobalTables")
             }
-            DisabledOperation::DescribeTableReplicaAutoScaling => {
-                Self::ReplicaScaling(TableReference::of_tables(it.table)?)
-            }
             DisabledOperation::DescribeBulkOperation => {
                 let arn = violations.required("bulkOperationArn", it.arn);
                 arn.iter()
@@ -121,34 +114,8 @@ impl Input {
         Ok(input)
     }
 
-    /// What it needs permission for.
-    pub(crate) fn resource(&self) -> Resource<'_> {
+    pub(crate) fn reply(&self) -> Result<Reply, ApiError> {
         match self {
-            Self::ReplicaScaling(table) => Resource::Table(table.name()),
-            Self::GlobalTable(_)
-            | Self::GlobalTableSettings(_)
-            | Self::NewReplica
-            | Self::BulkOperation(_)
-            | Self::List(..) => Resource::None,
-        }
-    }
-
-    pub(crate) fn reply(
-        &self,
-        catalog: &Catalog,
-        service: &ServiceInfo,
-    ) -> Result<Reply, ApiError> {
-        let find =
-            |table: &TableReference| table.local_name(service).map(|name| loaded(catalog, name));
-        match self {
-            Self::ReplicaScaling(table) => Err(match find(table)?.and_then(|it| it.global()) {
-                None => ApiError::replicas_not_found(table.name()),
-                // Replicas may be auto-scaled, so "disabled" could be false.
-                Some(_) => ApiError::validation(
-                    "DescribeTableReplicaAutoScaling of a global table is not supported by this server yet: use \
-                     DescribeScalableTargets of Application Auto Scaling",
-                ),
-            }),
             Self::GlobalTable(name) => {
                 Err(ApiError::global_table_not_found("Global table not found: ", name))
             }

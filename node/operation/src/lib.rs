@@ -51,6 +51,7 @@ pub mod merge;
 mod moment;
 mod only_table;
 mod options;
+mod overrides;
 pub mod page;
 mod page_members;
 pub mod permission;
@@ -141,6 +142,10 @@ pub enum Operation {
     DescribeContributorInsights,
     /// ListContributorInsights.
     ListContributorInsights,
+    /// DescribeTableReplicaAutoScaling.
+    DescribeTableReplicaAutoScaling,
+    /// UpdateTableReplicaAutoScaling.
+    UpdateTableReplicaAutoScaling,
     /// UpdateTimeToLive.
     UpdateTimeToLive,
     /// DescribeTimeToLive.

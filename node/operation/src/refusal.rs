@@ -8,7 +8,7 @@ use crate::constraint::invalid;
 use crate::create_table::{self, faults};
 use crate::moment::LongForm;
 use crate::update_table::indexes::one_at_a_time;
-use crate::{TableReference, billing, settings, tags};
+use crate::{TableReference, billing, overrides, settings, tags};
 
 /// The error of a refusal, for all operations on tables alike where they do not differ.
 pub(crate) fn error(refusal: &Refusal) -> ApiError {
@@ -104,6 +104,7 @@ fn of_region(refusal: &RegionRefusal) -> ApiError {
                  enabled. Disable deletion protection first."
             ))
         }
+        RegionRefusal::Member(MemberRefusal::NoSuchSetting(setting)) => overrides::refused(setting),
         RegionRefusal::Member(MemberRefusal::TooMany) => {
             ApiError::limit_exceeded(format!("Subscriber limit exceeded: {refusal}"))
         }

@@ -78,6 +78,12 @@ impl Request {
             Operation::ListContributorInsights => {
                 Self::Look(Look::ListInsights(crate::insights::List::parse(body)?))
             }
+            Operation::DescribeTableReplicaAutoScaling => {
+                Self::Look(Look::ReplicaScaling(scaling::replicas::Describe::parse(body)?))
+            }
+            Operation::UpdateTableReplicaAutoScaling => Self::Alter(Alteration::ReplicaScaling(
+                scaling::replicas::Update::parse(body)?.into(),
+            )),
             Operation::UpdateTimeToLive => {
                 let input = update_time_to_live::Input::parse(body)?;
                 Self::Alter(Alteration::UpdateTimeToLive(input.into()))

@@ -11,6 +11,7 @@ use crate::{Alteration, Look, Request};
 mod change;
 mod describe;
 mod members;
+pub mod replicas;
 mod target_id;
 
 pub use change::TargetChange;

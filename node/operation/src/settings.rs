@@ -141,14 +141,17 @@ pub(crate) fn write_encryption(
 
 /// The service checks this word by itself, behind the constraints of its model.
 fn table_class(word: &str) -> Result<TableClass, ApiError> {
-    match word {
-        "STANDARD" => Ok(TableClass::Standard),
-        "STANDARD_INFREQUENT_ACCESS" => Ok(TableClass::InfrequentAccess),
-        _ => Err(ApiError::validation(
+    TableClass::named(word).ok_or_else(|| {
+        ApiError::validation(
             "Invalid table-class parameter provided. Please try again with a valid table-class value: \
              [STANDARD, STANDARD_INFREQUENT_ACCESS].",
-        )),
-    }
+        )
+    })
+}
+
+impl Choice for TableClass {
+    const WORDS: &'static [(&'static str, Self)] =
+        &[("STANDARD", Self::Standard), ("STANDARD_INFREQUENT_ACCESS", Self::InfrequentAccess)];
 }
 
 /// `SSESpecification`.

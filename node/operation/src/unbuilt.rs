@@ -31,5 +31,4 @@ const TAGGING: &[&str] = &[
     "UntagResources",
 ];
 
-const DYNAMODB: &[&str] =
-    &["CancelBulkOperation", "SearchVectors", "StartBulkPutItems", "UpdateTableReplicaAutoScaling"];
+const DYNAMODB: &[&str] = &["CancelBulkOperation", "SearchVectors", "StartBulkPutItems"];

@@ -28,7 +28,7 @@ pub use replicas::{ReplicaUpdate, already_existed};
 pub struct Input {
     table: TableReference,
     update: TableUpdate,
-    replicas: Option<ReplicaUpdate>,
+    replicas: Option<Vec<ReplicaUpdate>>,
 }
 
 impl Input {
@@ -48,18 +48,18 @@ impl Input {
         let units = it.provisioned_throughput.take().map(|units| units.check(&mut violations));
         let settings = std::mem::take(&mut it.settings).check(&mut violations);
         let stream = it.stream.take().map(|stream| stream.check(&mut violations));
-        let mut refused = it.refused();
+        let refused = it.refused();
         let replicas = it.replica_updates.take();
-        let replicas = replicas.map(|all| replicas::asked(&mut violations, all, &mut refused));
+        let replicas = replicas.map(|all| replicas::asked(&mut violations, all));
         it.check_refused(&mut violations);
         let indexes = indexes::asked(&mut violations, it.index_updates.take().unwrap_or_default());
         violations.finish()?;
 
         none_refused("UpdateTable", &refused)?;
         it.check_consistency(
-            replicas.iter().flatten().any(|it| matches!(it, ReplicaUpdate::Create(_))),
+            replicas.iter().flatten().any(|it| matches!(it, ReplicaUpdate::Create(..))),
         )?;
-        let replicas = replicas.map(replicas::only).transpose()?;
+        replicas.as_deref().map(replicas::check_together).transpose()?;
         let mut settings = settings.update()?;
         let on_demand = it.on_demand_throughput.map(|caps| caps.update()).transpose()?;
         settings.on_demand = on_demand.unwrap_or_default();
@@ -73,6 +73,13 @@ impl Input {
             time_to_live: None,
             settings,
         };
+        let protection = it.disassociation_protection.map(|it| vec![ReplicaUpdate::Protect(it)]);
+        if protection.is_some() && (replicas.is_some() || !update.is_empty()) {
+            return Err(invalid(
+                "DisassociationProtection modification must be the only operation in the request",
+            ));
+        }
+        let replicas = replicas.or(protection);
         match &replicas {
             None => check_families(&update)?,
             Some(_) if update.is_empty() => {}
@@ -85,9 +92,9 @@ impl Input {
         Ok(Self { table, update, replicas })
     }
 
-    /// What becomes of a replica. That takes more than a command of the catalog, and nothing else changes then.
-    pub const fn replicas(&self) -> Option<&ReplicaUpdate> {
-        self.replicas.as_ref()
+    /// What becomes of replicas. That takes more than a command of the catalog, and nothing else changes then.
+    pub fn replicas(&self) -> Option<&[ReplicaUpdate]> {
+        self.replicas.as_deref()
     }
 
     /// The table that the request names.

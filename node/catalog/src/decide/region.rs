@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use stator_model::{
     Loading, Phase, RegionId, RemoteCluster, Replication, StreamUpdate, StreamView,
-    TableDescription, TableId, TableOwner, TableStatus, TableUpdate, UnixMillis,
+    TableDefinition, TableDescription, TableId, TableOwner, TableStatus, TableUpdate, UnixMillis,
 };
 
 use super::archive::set;
@@ -135,13 +135,10 @@ pub(super) fn note_changes(
     now: UnixMillis,
 ) {
     let Some(replication) = before.global() else { return };
-    // Changes of one millisecond in two regions must differ.
-    let region = replication.here().region.bytes();
-    let region = region.fold(0_u16, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
     let mut changed = replication.changed;
     let note = |changed: &mut u64, differs: bool| {
         if differs {
-            *changed = now.0.max((*changed >> 16) + 1) << 16 | u64::from(region);
+            *changed = replication.next_change(*changed, now);
         }
     };
     let indexes = |table: &TableDescription| -> Vec<_> {
@@ -157,7 +154,9 @@ pub(super) fn note_changes(
     if catalog.has_level(FeatureLevel::REPLICA_SECURITY) {
         note(&mut changed.encryption, old.encryption.is_kms() != new.encryption.is_kms());
     }
-    if let Some(replication) = after.replication.as_mut().filter(|it| it.changed != changed) {
-        Arc::make_mut(replication).changed = changed;
-    }
+    let mut noted = replication.clone();
+    let [old, new] = [before, after].map(TableDefinition::of);
+    noted.overrides.note(replication.here(), [&old, &new], replication.next_override(now));
+    noted.changed = changed;
+    after.replication = Some(Arc::new(noted));
 }

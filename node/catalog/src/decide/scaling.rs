@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
+use stator_model::overrides::{Setting, SettingValue};
 use stator_model::scaling::{Dimension, ScalableTarget, Suspended};
-use stator_model::{Access, Billing, TableDescription, TableStatus, UnixMillis};
+use stator_model::{Access, Billing, TableDefinition, TableDescription, TableStatus, UnixMillis};
 
 use super::update::check_decrease;
 use super::{check_tags, in_use, indexes, region};
 use crate::{
-    Catalog, Change, Claim, Decision, FeatureLevel, IndexRefusal, Outcome, Refusal, ScalingCommand,
-    ScalingRefusal, TargetUpdate,
+    Catalog, Change, Claim, Decision, FeatureLevel, IndexRefusal, Outcome, Refusal, RegionRefusal,
+    ReplicaTarget, ScalingCommand, ScalingRefusal, TargetUpdate,
 };
 
 #[cfg(test)]
@@ -33,12 +34,60 @@ impl Catalog {
                 region::note_changes(self, table, &mut updated, now);
                 updated
             }
+            ScalingCommand::Replicas(targets) => self.with_replica_targets(table, targets, now)?,
             ScalingCommand::Units { index, from, to } => {
                 with_units(table, index.as_deref(), (*from, *to), now)?
             }
         });
         let change = (updated != *table).then(|| Change::PutTable(Arc::clone(&updated)));
         Ok(Decision { changes: Vec::from_iter(change), outcome: Outcome::Updated(updated) })
+    }
+
+    fn with_replica_targets(
+        &self,
+        table: &TableDescription,
+        targets: &[ReplicaTarget],
+        now: UnixMillis,
+    ) -> Result<TableDescription, Refusal> {
+        self.check_level(true, FeatureLevel::REPLICA_SETTINGS)?;
+        table.global().ok_or_else(|| Refusal::TableNotFound { name: table.name.clone() })?;
+        Claim::Client.owner_of(table)?;
+        let (mut updated, mut reads) = (table.clone(), Vec::new());
+        for ReplicaTarget { region, index, target } in targets.iter().cloned() {
+            match units_of(table, index.as_deref()) {
+                Err(Refusal::NotProvisioned { .. }) if target.is_none() => continue,
+                units => units?,
+            };
+            let access = if region.is_some() { Access::Read } else { Access::Write };
+            // The request has no words for these.
+            let ScalableTarget { suspended, tags, .. } = table
+                .settings
+                .auto_scaling
+                .target(index.as_deref(), access)
+                .cloned()
+                .unwrap_or_default();
+            let writes = &mut updated.settings.auto_scaling.0;
+            match (region, target.map(|it| ScalableTarget { suspended, tags, ..it })) {
+                (Some(region), target) => {
+                    let value = target.map_or(SettingValue::Off, SettingValue::Target);
+                    reads.push((region, (Setting::ReadScaling(index), value)));
+                }
+                (None, Some(target)) => drop(writes.insert(Dimension { index, access }, target)),
+                (None, None) => drop(writes.remove(&Dimension { index, access })),
+            }
+        }
+        region::note_changes(self, table, &mut updated, now);
+        let definition = TableDefinition::of(&updated);
+        if let Some(members) = updated.replication.as_mut().map(Arc::make_mut) {
+            for (region, setting) in reads {
+                members
+                    .set_overrides(&region, &[setting], &definition, now)
+                    .map_err(RegionRefusal::Member)?;
+            }
+            updated.settings.auto_scaling =
+                members.overrides.applied(members.here(), definition).settings.auto_scaling;
+        }
+        Ok(updated)
     }
 }
 

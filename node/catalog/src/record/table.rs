@@ -14,6 +14,7 @@ use crate::{Error, FeatureLevel, RecordKind};
 mod archive;
 mod indexes;
 mod older;
+mod overrides;
 mod parts;
 mod replication;
 mod scaling;

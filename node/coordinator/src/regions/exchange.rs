@@ -13,6 +13,7 @@ use stator_model::{
     TableDescription, TableOwner, TableSize, TableStatus, Tags,
 };
 
+use super::members::storable;
 use super::message::{Answer, Inquiry, open, seal};
 use super::{ANSWER_TIME, set_members, settings, stores_security};
 use crate::base::catalog::{catch_up, leads_catalog, propose};
@@ -97,6 +98,9 @@ pub(super) async fn take_here(
                 return Some(Answer::busy(error.message().unwrap_or_default()));
             }
             let new = replica(here, (&source, &members), member, partitions);
+            if let Err(why) = here.service().keys.check(&new.definition.settings.encryption) {
+                return Some(Answer::refused(why));
+            }
             match propose(here, Command::CreateTable(Box::new(new))).await.ok()? {
                 Ok(Outcome::Creating(table)) => Ok(table),
                 Ok(_) => return None,
@@ -185,7 +189,7 @@ fn replica(
         TableOwner::Api | TableOwner::Retained => TableOwner::Api,
     };
     let partitions = NonZeroU32::new(partitions.min(INITIAL_PARTITIONS)).unwrap_or(NonZeroU32::MIN);
-    let definition = settings::of_replica(source, here.service());
+    let definition = settings::of_replica(source, (&member, &members.overrides), here.service());
     let new = NewTable::new(source.name.clone(), definition, owner, partitions, here.secret());
     let mut joined = Replication::joining(Member { table: Some(new.id), ..member }, members);
     joined.changed = members.changed;
@@ -194,7 +198,11 @@ fn replica(
     {
         joined.changed.encryption = 0;
     }
-    NewTable { loading: Some(Loading::Replica), replication: Some(Arc::new(joined)), ..new }
+    NewTable {
+        loading: Some(Loading::Replica),
+        replication: Some(Arc::new(storable(here, joined))),
+        ..new
+    }
 }
 
 #[cfg(test)]

@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 
-use stator_catalog::{Claim, Command, Outcome, Refusal, RegionCommand, RegionRefusal};
-use stator_model::{Replication, TableDescription, TableStatus};
+use stator_catalog::{
+    Claim, Command, FeatureLevel, Outcome, Refusal, RegionCommand, RegionRefusal,
+};
+use stator_model::{Replication, TableDefinition, TableDescription, TableStatus};
 use stator_operation::update_table::{ReplicaUpdate, already_existed, refused};
 use stator_protocol::ApiError;
 
@@ -21,7 +23,7 @@ pub(crate) async fn set_members(
     table: &Arc<TableDescription>,
     to: Replication,
 ) -> Result<Result<Arc<TableDescription>, Refusal>, NotMade> {
-    let from = table.replication.clone();
+    let (from, to) = (table.replication.clone(), storable(here, to));
     if from.as_deref() == Some(&to) {
         return Ok(Ok(Arc::clone(table)));
     }
@@ -43,32 +45,43 @@ pub(crate) async fn set_members(
     Ok(Ok(table))
 }
 
-/// Has a region join or leave, as UpdateTable asks. Returns the table after that.
+/// Members without what they have learned from a cluster at a higher feature level.
+pub(super) fn storable(here: &impl Environment, mut members: Replication) -> Replication {
+    if !here.view(|view| view.catalog.has_level(FeatureLevel::REPLICA_SETTINGS)) {
+        members.overrides.0.clear();
+    }
+    members
+}
+
+/// Changes the members as UpdateTable asks. Returns the table after that.
 pub(crate) async fn update_replicas(
     here: &impl Environment,
     name: &str,
-    update: &ReplicaUpdate,
+    updates: &[ReplicaUpdate],
 ) -> Result<Arc<TableDescription>, NotMade> {
     if !leads_catalog(here, here.now() + DEADLINE).await {
         return Err(NotMade::NotLeader(leader_of(here, stator_model::PartitionId::CATALOG)));
     }
-    let table = changeable(here, name, update)?;
+    let table = changeable(here, name, updates)?;
     let of_member = |refusal| refused(&RegionRefusal::Member(refusal).into());
-    match update {
-        ReplicaUpdate::Create(region) => check_free(here, region, name).await?,
-        ReplicaUpdate::Delete(region) => {
+    match updates {
+        [ReplicaUpdate::Create(region, _)] => check_free(here, region, name).await?,
+        [ReplicaUpdate::Delete(region)] => {
             check_removal(here, &table, region, true).await.map_err(of_member)?
         }
+        _ => {}
     }
     for _ in 0..TRIES {
-        let table = changeable(here, name, update)?;
+        let table = changeable(here, name, updates)?;
         let alone = || Replication::alone(&here.service().region, table.id);
         let mut members = table.replication.as_deref().cloned().unwrap_or_else(alone);
-        let changed = match update {
-            ReplicaUpdate::Create(region) => members.add(region),
-            ReplicaUpdate::Delete(region) => members.remove(region, true),
-        };
-        changed.map_err(of_member)?;
+        let definition = TableDefinition::of(&table);
+        for update in updates {
+            update.apply(&mut members, &definition, here.wall()).map_err(of_member)?;
+        }
+        let has_settings = members.may_disassociate || !members.overrides.0.is_empty();
+        here.view(|view| view.catalog.check_level(has_settings, FeatureLevel::REPLICA_SETTINGS))
+            .map_err(|refusal| refused(&refusal))?;
         match set_members(here, &table, members).await? {
             Err(Refusal::Region(RegionRefusal::Stale)) => {}
             decided => return Ok(decided.map_err(|refusal| refused(&refusal))?),
@@ -81,19 +94,19 @@ pub(crate) async fn update_replicas(
 fn changeable(
     here: &impl Environment,
     name: &str,
-    update: &ReplicaUpdate,
+    updates: &[ReplicaUpdate],
 ) -> Result<Arc<TableDescription>, ApiError> {
     let table = here.view(|picture| picture.catalog.table_by_name(name).cloned());
     let table = table.ok_or_else(|| ApiError::named_table_not_found(name))?;
     Claim::Client.owner_of(&table).map_err(|refusal| refused(&refusal))?;
-    update.check(&table, here.service())?;
+    updates.iter().try_for_each(|update| update.check(&table, here.service()))?;
     let is_steady =
         table.status == TableStatus::Active && table.global().is_none_or(|it| it.is_steady());
-    match (table.status, update) {
+    match (table.status, updates) {
         (status @ (TableStatus::Creating | TableStatus::Deleting), _) => {
             Err(refused(&Refusal::TableInUse { name: name.to_owned(), status }))
         }
-        (_, ReplicaUpdate::Create(_)) if !is_steady => {
+        (_, [ReplicaUpdate::Create(..) | ReplicaUpdate::Disassociate(_)]) if !is_steady => {
             Err(refused(&RegionRefusal::UnderWay.into()))
         }
         (TableStatus::Active | TableStatus::Updating, _) => Ok(table),

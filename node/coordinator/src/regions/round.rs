@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use stator_catalog::{Claim, Command, Outcome};
 use stator_model::{
-    PartitionId, Phase, RegionId, Replication, SettingsChanged, TableDescription, TableId,
-    TableStatus, Timestamp,
+    PartitionId, Phase, RegionId, Replication, SettingsChanged, TableDefinition, TableDescription,
+    TableId, TableStatus, Timestamp,
 };
 use stator_operation::Operation;
 
@@ -197,6 +197,9 @@ impl Rounds {
             let failure = match reply {
                 Reply::Table(replica, theirs) => {
                     members.learn(theirs);
+                    let has = TableDefinition::of(replica);
+                    members.link_mut(*id)?.is_updating =
+                        table.global()?.overrides.applied(theirs.here(), has.clone()) != has;
                     members.link_mut(*id)?.is_protected =
                         replica.settings.deletion_protection && stores_security(here);
                     None

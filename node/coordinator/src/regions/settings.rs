@@ -1,17 +1,27 @@
 //! The settings that all members of a global table share. Of each group of them, the member that has changed it last is followed.
 
+use stator_model::overrides::{Overrides, Setting, SettingValue};
 use stator_model::{
-    Access, Billing, Encryption, SettingsChanged, TableDefinition, TableDescription, TableSettings,
-    TableUpdate,
+    Access, Billing, Encryption, Member, SettingsChanged, TableDefinition, TableDescription,
+    TableSettings, TableUpdate,
 };
 use stator_operation::ServiceInfo;
 use stator_operation::TableKeys;
 
 /// What a new replica of a table is. Tags, recovery and protection are each region's own.
-pub(super) fn of_replica(source: &TableDescription, service: &ServiceInfo) -> TableDefinition {
+pub(super) fn of_replica(
+    source: &TableDescription,
+    (member, overrides): (&Member, &Overrides),
+    service: &ServiceInfo,
+) -> TableDefinition {
     let TableSettings { class, on_demand, max_partition_bytes, auto_scaling, encryption, .. } =
         source.settings.clone();
     let encryption = match encryption {
+        Encryption::Kms { .. }
+            if let Some(SettingValue::Key(key)) = overrides.value(&Setting::Key, member) =>
+        {
+            Encryption::Kms { key: Some(key.clone()) }
+        }
         Encryption::Kms { .. } if service.keys != TableKeys::None => Encryption::Kms { key: None },
         Encryption::Kms { .. } | Encryption::Default => Encryption::Default,
     };
@@ -23,7 +33,7 @@ pub(super) fn of_replica(source: &TableDescription, service: &ServiceInfo) -> Ta
         auto_scaling,
         ..TableSettings::default()
     };
-    TableDefinition { settings, ..TableDefinition::of(source) }
+    overrides.applied(member, TableDefinition { settings, ..TableDefinition::of(source) })
 }
 
 /// The next step by which a table follows another member in the groups that `is_later` chooses; an empty one if it has.
@@ -50,6 +60,9 @@ pub(super) fn to_follow(
     }
     if is_later(other.class, own.class) {
         wanted.settings.class = source.settings.class;
+    }
+    if let Some(members) = ours.global() {
+        wanted = members.overrides.applied(members.here(), wanted);
     }
     // Keys and local indexes are its own, and nothing else is a mismatch.
     wanted.update_of(ours).unwrap_or_default()
@@ -106,8 +119,16 @@ fn units(
     let of = |table: &TableDescription| table.billing_of(index)?.0.units();
     let (own, other) = (of(ours)?, of(theirs)?);
     let units = |access: Access| {
+        let setting = Setting::ReadScaling(index.map(str::to_owned));
+        let overridden = ours.global().and_then(|it| it.overrides.value(&setting, it.here()));
+        let is_scaled_here =
+            access == Access::Read && matches!(overridden, Some(SettingValue::Target(_)));
         let (read, write) =
-            if theirs.settings.auto_scaling.target(index, access).is_some() { own } else { other };
+            if is_scaled_here || theirs.settings.auto_scaling.target(index, access).is_some() {
+                own
+            } else {
+                other
+            };
         access.pick(read, write)
     };
     Some(Billing::Provisioned { read: units(Access::Read), write: units(Access::Write) })

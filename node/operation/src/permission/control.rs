@@ -116,14 +116,19 @@ impl Judge<'_> {
         match alteration {
             Alteration::UpdateTable(input) => {
                 self.plain(action, resource)?;
-                input.replicas().map_or(Ok(()), |update| match update {
-                    ReplicaUpdate::Create(_) => self.plain("dynamodb:CreateTableReplica", resource),
-                    ReplicaUpdate::Delete(_) => self.plain("dynamodb:DeleteTableReplica", resource),
+                input.replicas().into_iter().flatten().try_for_each(|update| match update {
+                    ReplicaUpdate::Create(..) => {
+                        self.plain("dynamodb:CreateTableReplica", resource)
+                    }
+                    ReplicaUpdate::Update(..) | ReplicaUpdate::Protect(_) => Ok(()),
+                    ReplicaUpdate::Delete(_) | ReplicaUpdate::Disassociate(_) => {
+                        self.plain("dynamodb:DeleteTableReplica", resource)
+                    }
                 })
             }
-            Alteration::UpdateTimeToLive(_) | Alteration::Kinesis(_) => {
-                self.plain(action, resource)
-            }
+            Alteration::UpdateTimeToLive(_)
+            | Alteration::Kinesis(_)
+            | Alteration::ReplicaScaling(_) => self.plain(action, resource),
             Alteration::Insights(input) => self.plain(action, input.subject.resource()),
             Alteration::TagResource(input) => self.tagging(action, resource, &input.tags),
             Alteration::UntagResource(input) => self.ask(
@@ -175,7 +180,7 @@ fn of_target(target: &resource_policy::Target) -> Resource<'_> {
 
 fn of_look(look: &Look) -> Resource<'_> {
     match look {
-        Look::Disabled(input) => input.resource(),
+        Look::ReplicaScaling(input) => table(&input.0),
         Look::Kinesis(input) => table(&input.0),
         Look::DescribeTimeToLive(input) => table(&input.table),
         Look::ListTagsOfResource(input) => table(&input.table),
@@ -186,6 +191,7 @@ fn of_look(look: &Look) -> Resource<'_> {
         },
         Look::DescribeInsights(subject) => subject.resource(),
         Look::ListInsights(_)
+        | Look::Disabled(_)
         | Look::DescribeLimits(_)
         | Look::GetResources(_)
         | Look::DescribeEndpoints(_)

@@ -71,7 +71,7 @@ impl TargetChange {
                 "PolicyType must be {TARGET_TRACKING} for DynamoDB"
             )));
         }
-        let policy = policy(name, required(TRACKING, members.tracking)?, &id)?;
+        let policy = policy(name, required(TRACKING, members.tracking)?, Some(&id))?;
         Self::new(id, None, TargetUpdate::PutPolicy(policy))
     }
 
@@ -197,13 +197,18 @@ fn checked_tags(Entries(given): Entries<String>) -> Result<Tags, ApiError> {
     tags::checked(given.into_iter().map(Into::into).collect())
 }
 
-fn policy_name(name: Option<String>) -> Result<String, ApiError> {
+pub(super) fn policy_name(name: Option<String>) -> Result<String, ApiError> {
     let (name, mut violations) = (required("policyName", name)?, Violations::new());
     violations.length("policyName", &name, 1, NAME_CHARS);
     violations.finish().map(|()| name)
 }
 
-fn policy(name: String, tracking: Tracking, id: &TargetId) -> Result<ScalingPolicy, ApiError> {
+/// The metric is checked if there is an `id`.
+pub(super) fn policy(
+    name: String,
+    tracking: Tracking,
+    id: Option<&TargetId>,
+) -> Result<ScalingPolicy, ApiError> {
     let percent = required(&format!("{TRACKING}.targetValue"), tracking.percent)?;
     let mut violations = Violations::new();
     let mut cooldown = |member: &str, seconds: Option<i64>| {
@@ -215,7 +220,9 @@ fn policy(name: String, tracking: Tracking, id: &TargetId) -> Result<ScalingPoli
     let scale_in_cooldown = cooldown("scaleInCooldown", tracking.scale_in_cooldown);
     let scale_out_cooldown = cooldown("scaleOutCooldown", tracking.scale_out_cooldown);
     violations.finish()?;
-    if tracking.metric.and_then(|metric| metric.kind) != Some(id.metric()) {
+    if let Some(id) = id
+        && tracking.metric.and_then(|metric| metric.kind) != Some(id.metric())
+    {
         let (metric, dimension) = (id.metric(), id.dimension_name());
         return Err(ApiError::validation(format!(
             "PredefinedMetricType must be {metric} for {dimension}"

@@ -13,8 +13,7 @@ use super::indexes::IndexUpdateMember;
 use super::replicas::ReplicaUpdateMember;
 
 /// Parameters of the API that do not work here yet, whatever they say.
-const NOT_YET: &[&str] =
-    &["DisassociationProtectionEnabled", "GlobalTableWitnessUpdates", "VectorIndexUpdates"];
+const NOT_YET: &[&str] = &["GlobalTableWitnessUpdates", "VectorIndexUpdates"];
 
 #[derive(Default)]
 pub(super) struct Members {
@@ -28,6 +27,7 @@ pub(super) struct Members {
     pub(super) stream: Option<StreamSpecification>,
     pub(super) index_updates: Option<Vec<IndexUpdateMember>>,
     pub(super) replica_updates: Option<Vec<ReplicaUpdateMember>>,
+    pub(super) disassociation_protection: Option<bool>,
     consistency: Option<String>,
     replication: Option<String>,
     present: Vec<&'static str>,
@@ -50,6 +50,7 @@ impl Shape for Members {
             "StreamSpecification" => member.set(&mut it.stream),
             "GlobalSecondaryIndexUpdates" => member.set(&mut it.index_updates),
             "ReplicaUpdates" => member.set(&mut it.replica_updates),
+            "DisassociationProtectionEnabled" => member.set(&mut it.disassociation_protection),
             "MultiRegionConsistency" => member.set(&mut it.consistency),
             "GlobalTableSettingsReplicationMode" => member.set(&mut it.replication),
             _ => it.settings.read(name, member, |other| other.note(NOT_YET, &mut it.present)),

@@ -1,114 +1,103 @@
-//! `ReplicaUpdates`: a region joins a global table, or leaves it.
+//! `ReplicaUpdates`: a region joins a global table, gets settings of its own, or leaves.
 
 use serde::de::MapAccess;
-use stator_model::{Access, Billing, TableDescription};
+use stator_model::overrides::Setting;
+use stator_model::{
+    Access, Billing, MemberRefusal, Replication, TableDefinition, TableDescription, UnixMillis,
+};
 use stator_protocol::{ApiError, JsonKind, Scope, Shape, read_members};
 
 use crate::ServiceInfo;
 use crate::constraint::Violations;
-
-/// Actions that do not work here: replicas have no settings of their own, and belong to one account.
-const OTHER_ACTIONS: &[&str] = &["Update", "Disassociate"];
-/// Likewise, members of an action.
-const OVERRIDES: &[&str] = &[
-    "KMSMasterKeyId",
-    "ProvisionedThroughputOverride",
-    "OnDemandThroughputOverride",
-    "GlobalSecondaryIndexes",
-    "TableClassOverride",
-];
+use crate::overrides::{ActionMember, Settings};
+use crate::shape::shape;
 
 /// What becomes of the replica of a region.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReplicaUpdate {
-    /// It is made.
-    Create(String),
+    /// It is made, with these overrides.
+    Create(String, Settings),
+    /// It gets these overrides.
+    Update(String, Settings),
     /// It is deleted.
     Delete(String),
+    /// It becomes a table of one region.
+    Disassociate(String),
+    /// The one here is protected against that, or not.
+    Protect(bool),
 }
 
-/// `ReplicationGroupUpdate`.
-#[derive(Default)]
-pub(super) struct ReplicaUpdateMember {
-    create: Option<ActionMember>,
-    delete: Option<ActionMember>,
-    present: Vec<&'static str>,
-}
-
-impl Shape for ReplicaUpdateMember {
-    fn mismatch(found: JsonKind) -> String {
-        found.instead_of_structure("ReplicationGroupUpdate")
-    }
-
-    fn from_object<'de, A: MapAccess<'de>>(object: A, scope: &Scope) -> Result<Self, A::Error> {
-        let mut it = Self::default();
-        read_members(object, scope, |name, member| match name {
-            "Create" => member.set(&mut it.create),
-            "Delete" => member.set(&mut it.delete),
-            _ => member.note(OTHER_ACTIONS, &mut it.present),
-        })?;
-        Ok(it)
+shape! {
+    pub(super) struct ReplicaUpdateMember as "ReplicationGroupUpdate" {
+        "Create" => create: ActionMember,
+        "Update" => update: ActionMember,
+        "Delete" => delete: Removal,
+        "Disassociate" => disassociate: Removal,
     }
 }
 
-/// `CreateReplicationGroupMemberAction`; `DeleteReplicationGroupMemberAction` has the name alone.
-#[derive(Default)]
-struct ActionMember {
-    region: Option<String>,
-    present: Vec<&'static str>,
-}
-
-impl Shape for ActionMember {
-    fn mismatch(found: JsonKind) -> String {
-        found.instead_of_structure("ReplicationGroupMemberAction")
-    }
-
-    fn from_object<'de, A: MapAccess<'de>>(object: A, scope: &Scope) -> Result<Self, A::Error> {
-        let mut it = Self::default();
-        read_members(object, scope, |name, member| match name {
-            "RegionName" => member.set(&mut it.region),
-            _ => member.note(OVERRIDES, &mut it.present),
-        })?;
-        Ok(it)
+shape! {
+    struct Removal as "ReplicationGroupMemberAction" {
+        "RegionName" => region: String,
+        "DisassociationMode" => mode: String,
     }
 }
 
-/// The actions, checked by the model's constraints. What does not work here is added to `refused`.
+/// The actions, checked by the model's constraints.
 pub(super) fn asked(
     violations: &mut Violations,
     members: Vec<ReplicaUpdateMember>,
-    refused: &mut Vec<&'static str>,
 ) -> Vec<ReplicaUpdate> {
     if members.is_empty() {
         violations.add("[]", "replicaUpdates", "have length greater than or equal to 1");
     }
     let mut asked = Vec::new();
-    for (number, ReplicaUpdateMember { create, delete, mut present }) in (1..).zip(members) {
-        let mut region = |name: &str, action: Option<ActionMember>| {
-            let action = action?;
-            present.extend(action.present);
-            let path = format!("replicaUpdates.{number}.member.{name}.regionName");
-            violations.required(path, action.region)
-        };
-        asked.extend(region("create", create).map(ReplicaUpdate::Create));
-        asked.extend(region("delete", delete).map(ReplicaUpdate::Delete));
-        present.retain(|name| !refused.contains(name));
-        refused.extend(present);
+    for (number, member) in (1..).zip(members) {
+        let path = |rest: &str| format!("replicaUpdates.{number}.member.{rest}");
+        let create = member.create.and_then(|it| it.check(&path("create"), violations));
+        asked.extend(create.map(|(region, settings)| ReplicaUpdate::Create(region, settings)));
+        let update = member.update.and_then(|it| it.check(&path("update"), violations));
+        asked.extend(update.map(|(region, settings)| ReplicaUpdate::Update(region, settings)));
+        let delete =
+            member.delete.and_then(|it| violations.required(path("delete.regionName"), it.region));
+        asked.extend(delete.map(ReplicaUpdate::Delete));
+        if let Some(Removal { region, mode }) = member.disassociate {
+            let region = violations.required(path("disassociate.regionName"), region);
+            asked.extend(region.map(ReplicaUpdate::Disassociate));
+            let path = path("disassociate.disassociationMode");
+            if let Some(mode) =
+                violations.required(&path, mode).filter(|it| it != "WAIT_FOR_REPLICATION")
+            {
+                violations.add(mode, path, "satisfy enum value set: [WAIT_FOR_REPLICATION]");
+            }
+        }
     }
     asked
 }
 
-/// The one action that a request may have.
-pub(super) fn only(mut asked: Vec<ReplicaUpdate>) -> Result<ReplicaUpdate, ApiError> {
-    match (asked.pop(), asked.is_empty()) {
-        (Some(update), true) => Ok(update),
-        (Some(_), false) => Err(ApiError::validation(
-            "Update table operation with more than one create or delete replica actions not allowed",
-        )),
-        (None, _) => {
-            Err(ApiError::validation("ReplicaUpdates must have a Create or a Delete action"))
+/// Checks the actions of a request together: it has one, or only updates.
+pub(super) fn check_together(asked: &[ReplicaUpdate]) -> Result<(), ApiError> {
+    let refuse = |text| Err(ApiError::validation(text));
+    if asked.is_empty() {
+        return refuse("ReplicaUpdates must have a Create, Update, Delete or Disassociate action");
+    }
+    for action in asked {
+        if let ReplicaUpdate::Update(_, settings) = action {
+            if settings.is_empty() {
+                return refuse("There are no actions specified in the Replica Update Action");
+            }
+            if settings.iter().any(|(setting, _)| *setting == Setting::Key) {
+                return refuse(
+                    "KMSMasterKeyId of a replica is changed by SSESpecification in its region",
+                );
+            }
+        } else if asked.len() > 1 {
+            return refuse(
+                "Update table operation with more than one create or delete replica actions not allowed",
+            );
         }
     }
+    Ok(())
 }
 
 impl ReplicaUpdate {
@@ -117,23 +106,54 @@ impl ReplicaUpdate {
     /// # Errors
     /// ValidationException.
     pub fn check(&self, table: &TableDescription, service: &ServiceInfo) -> Result<(), ApiError> {
-        let (Self::Create(region) | Self::Delete(region)) = self;
-        if *region == service.region {
-            return Err(ApiError::validation(
-                "Cannot add or delete the local region through ReplicaUpdates. Use CreateTable, \
-                 DeleteTable, or UpdateTable as required.",
-            ));
-        }
         let indexes = table.global_indexes.iter().map(|index| Some(index.name.as_str()));
         let is_scaled = |index| table.settings.auto_scaling.target(index, Access::Write).is_some();
         let is_elastic =
             table.billing == Billing::PayPerRequest || indexes.chain([None]).all(is_scaled);
-        if matches!(self, Self::Create(_)) && !is_elastic {
-            return Err(ApiError::validation(
-                "Table write capacity should either be Pay-Per-Request or AutoScaled.",
-            ));
+        Err(ApiError::validation(match (self, table.global()) {
+            (Self::Create(region, _) | Self::Delete(region), _) if *region == service.region => {
+                "Cannot add or delete the local region through ReplicaUpdates. Use CreateTable, \
+                 DeleteTable, or UpdateTable as required."
+            }
+            (Self::Create(..), _) if !is_elastic => {
+                "Table write capacity should either be Pay-Per-Request or AutoScaled."
+            }
+            (Self::Disassociate(_) | Self::Protect(_), None) => {
+                "Disassociation and its protection are only for replicas of a global table"
+            }
+            (Self::Disassociate(region), _) if *region != service.region => {
+                "Only the local replica can be disassociated: send the request to its region"
+            }
+            (Self::Disassociate(_), Some(members)) if !members.may_disassociate => {
+                "The replica is protected: set DisassociationProtectionEnabled to false first"
+            }
+            _ => return Ok(()),
+        }))
+    }
+
+    /// Makes the change in the members of a table.
+    ///
+    /// # Errors
+    /// If they do not allow it.
+    pub fn apply(
+        &self,
+        members: &mut Replication,
+        table: &TableDefinition,
+        now: UnixMillis,
+    ) -> Result<(), MemberRefusal> {
+        match self {
+            Self::Create(region, settings) => {
+                members.add(region)?;
+                members.set_overrides(region, settings, table, now)
+            }
+            Self::Update(region, settings) => members.set_overrides(region, settings, table, now),
+            Self::Delete(region) => members.remove(region, true),
+            Self::Disassociate(region) => members.remove(region, false),
+            Self::Protect(is_enabled) => {
+                members.may_disassociate = !is_enabled;
+                Ok(())
+            }
         }
-        Ok(())
     }
 }
 

@@ -93,6 +93,7 @@ impl Operation {
             | Self::DeleteTable
             | Self::UpdateTimeToLive
             | Self::Kinesis(_)
+            | Self::UpdateTableReplicaAutoScaling
             | Self::UpdateContributorInsights
             | Self::UpdateContinuousBackups
             | Self::RestoreTableToPointInTime
@@ -107,6 +108,7 @@ impl Operation {
             Self::Transfer(operation) => operation.changes_tables(),
             Self::DescribeTable
             | Self::ListTables
+            | Self::DescribeTableReplicaAutoScaling
             | Self::GetResourcePolicy
             | Self::ListTagsOfResource
             | Self::DescribeTimeToLive

@@ -3,6 +3,8 @@
 use stator_model::region::is_region_name;
 use stator_model::{self as model, Link, Phase, SettingsChanged, TableId, Timestamp};
 
+use super::overrides::Override;
+
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Replication {
     #[prost(message, repeated, tag = "1")]
@@ -25,9 +27,13 @@ pub(super) struct Replication {
     time_to_live_changed: u64,
     #[prost(fixed64, tag = "10")]
     class_changed: u64,
-    /// From feature level 14 on.
+    /// From feature level 14 on, like all below.
     #[prost(fixed64, tag = "11")]
     encryption_changed: u64,
+    #[prost(message, repeated, tag = "12")]
+    overrides: Vec<Override>,
+    #[prost(bool, tag = "13")]
+    may_disassociate: bool,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -51,9 +57,11 @@ struct Member {
     differs: Option<String>,
     #[prost(bool, tag = "9")]
     is_refused: bool,
-    /// From feature level 14 on.
+    /// From feature level 14 on, like all below.
     #[prost(bool, tag = "10")]
     is_protected: bool,
+    #[prost(bool, tag = "11")]
+    is_updating: bool,
 }
 
 impl From<&model::Replication> for Replication {
@@ -75,6 +83,7 @@ impl From<&model::Replication> for Replication {
             differs: link.differs.clone(),
             is_refused: link.is_refused,
             is_protected: link.is_protected,
+            is_updating: link.is_updating,
         };
         Self {
             members: it.members().map(member).collect(),
@@ -88,6 +97,8 @@ impl From<&model::Replication> for Replication {
             time_to_live_changed: it.changed.time_to_live,
             class_changed: it.changed.class,
             encryption_changed: it.changed.encryption,
+            overrides: it.overrides.0.iter().map(Override::new).collect(),
+            may_disassociate: it.may_disassociate,
         }
     }
 }
@@ -102,6 +113,8 @@ impl Replication {
         (it.is_open, it.is_shipped_current) = (self.is_open, self.is_shipped_current);
         (it.horizon, it.floor) = (timestamp(self.horizon)?, timestamp(self.floor)?);
         it.shipped = timestamp(self.shipped)?;
+        it.overrides.0 = self.overrides.into_iter().map(Override::read).collect::<Option<_>>()?;
+        it.may_disassociate = self.may_disassociate;
         it.changed = SettingsChanged {
             billing: self.billing_changed,
             indexes: self.indexes_changed,
@@ -126,6 +139,7 @@ impl Member {
             differs,
             is_refused,
             is_protected,
+            is_updating,
         } = self;
         let table = table.map(|id| id.try_into().map(TableId::from_bytes)).transpose().ok()?;
         let phase = match phase {
@@ -136,7 +150,7 @@ impl Member {
             5 => Phase::Gone,
             _ => return None,
         };
-        let link = Link { copy, has_copy, problem, is_refused, differs, is_protected };
+        let link = Link { copy, has_copy, problem, is_refused, differs, is_protected, is_updating };
         is_region_name(&region).then_some((model::Member { region, life, table, phase }, link))
     }
 }
