@@ -66,7 +66,7 @@ pub struct TableSpec {
     /// Whether DeleteTable is refused; `false` if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deletion_protection_enabled: Option<bool>,
-    /// STANDARD if absent.
+    /// STANDARD_INFREQUENT_ACCESS compresses items: less disk for more CPU. STANDARD if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub table_class: Option<TableClass>,
     /// Which key of the nodes wraps the keys of the table; their first if absent. Nodes that do not encrypt refuse it, and
@@ -312,7 +312,7 @@ pub struct ProvisionedThroughput {
     pub write_capacity_units: i64,
 }
 
-/// The class of storage. A matter of price alone.
+/// The class of storage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(JsonSchema))]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]

@@ -73,6 +73,8 @@ impl FeatureLevel {
     pub const EXPORT_OPTIONS: Self = Self(14);
     /// Replicas of a global table may have overrides, and may be disassociated.
     pub const REPLICA_SETTINGS: Self = Self(14);
+    /// Stores compress the tables of the class for infrequent access.
+    pub const COMPRESSION: Self = Self(14);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(15);
 

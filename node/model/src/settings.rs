@@ -245,7 +245,7 @@ impl EncryptionDraft {
     }
 }
 
-/// `TableClass`: a matter of price alone.
+/// `TableClass`: whether stores compress the items.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum TableClass {
     /// `STANDARD`.

@@ -241,7 +241,7 @@ impl Pace {
             | Listed::AbandonedTransactions
             | Listed::TransactionRows
             | Listed::SidecarWatches => Self::Periodic,
-            Listed::Balance | Listed::Repair | Listed::Scrub => Self::Caring,
+            Listed::Balance | Listed::Repair | Listed::Scrub | Listed::TableClass => Self::Caring,
             Listed::Ship(..) | Listed::Members(_) | Listed::Tombstones => Self::Linked,
         }
     }

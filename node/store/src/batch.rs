@@ -68,6 +68,10 @@ impl Batch {
         &self.writes
     }
 
+    pub(crate) fn writes_mut(&mut self) -> &mut [Write] {
+        &mut self.writes
+    }
+
     pub(crate) fn into_writes(self) -> Vec<Write> {
         self.writes
     }

@@ -287,6 +287,10 @@ impl Engine for FjallEngine {
         rewrite::make_room(self, spare)
     }
 
+    fn compact(&self, keyspace: u8, spare: u64) -> Result<bool> {
+        rewrite::compact(self, keyspace, spare)
+    }
+
     fn tablets(&self) -> Result<Vec<TabletId>> {
         let view = self.view();
         let dropped = self.dropped.all();

@@ -122,6 +122,10 @@ impl Engine for EncryptedEngine {
         self.inner.make_room(spare)
     }
 
+    fn compact(&self, keyspace: u8, spare: u64) -> Result<bool> {
+        self.inner.compact(keyspace, spare)
+    }
+
     fn tablets(&self) -> Result<Vec<TabletId>> {
         self.inner.tablets()
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use stator_model::TabletId;
+use stator_model::{TableClass, TabletId};
 
 use crate::batch::full_key;
 use crate::{Batch, Error, Result, Value};
@@ -111,6 +111,30 @@ pub trait Engine: Send + Sync {
         Ok(())
     }
 
+    /// The same for one keyspace. Returns `false` if it is to be tried again later.
+    ///
+    /// # Errors
+    /// As [`Engine::make_room`].
+    fn compact(&self, _keyspace: u8, _spare: u64) -> Result<bool> {
+        Ok(true)
+    }
+
+    /// Takes a step toward keeping the items of a tablet as a table class says. It changes nothing that can be read. One caller at a time.
+    ///
+    /// `is_live` must be false before the tablet is dropped. The last step may take long, and `spare` bytes of the disk.
+    ///
+    /// # Errors
+    /// If a read or a write failed, or the store is poisoned.
+    fn convert(
+        &self,
+        _tablet: TabletId,
+        _class: TableClass,
+        _is_live: &dyn Fn() -> bool,
+        _spare: u64,
+    ) -> Result<Conversion> {
+        Ok(Conversion::Done)
+    }
+
     /// The tablets that hold anything and were not dropped, in order.
     ///
     /// # Errors
@@ -149,6 +173,17 @@ pub trait Engine: Send + Sync {
     /// How far background work on a keyspace is behind. A caller that skips commits must ask again and again: that keeps the
     /// work going.
     fn pressure(&self, keyspace: u8) -> Pressure;
+}
+
+/// What a step of [`Engine::convert`] came to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Conversion {
+    /// It has passed so many items, and another step follows.
+    Passed(u64),
+    /// It has to wait for other work of the store.
+    Later,
+    /// Nothing is to do, at least until the tablet has grown.
+    Done,
 }
 
 /// A file of the store: see [`Engine::files`].

@@ -141,6 +141,14 @@ pub enum Error {
         /// Where it lies.
         tablet: TabletId,
     },
+    /// A compressed value is malformed, or its dictionary is missing.
+    #[error(
+        "a value of {tablet} cannot be decompressed: rebuild this node's replicas from the other nodes"
+    )]
+    Compressed {
+        /// Where it lies.
+        tablet: TabletId,
+    },
     /// The tablet names a keyspace that does not exist, or a prefix that is the store's own.
     #[error("{tablet} cannot exist")]
     NoSuchTablet {
@@ -163,6 +171,7 @@ impl Error {
             | Self::Open { .. }
             | Self::Engine(_)
             | Self::Undecryptable { .. }
+            | Self::Compressed { .. }
             | Self::IndexEntry
             | Self::Unsorted { .. }
             | Self::NoSuchTablet { .. } => false,
@@ -186,6 +195,7 @@ impl Error {
             | Self::Engine(_)
             | Self::Poisoned { .. }
             | Self::Undecryptable { .. }
+            | Self::Compressed { .. }
             | Self::IndexEntry
             | Self::Unsorted { .. }
             | Self::NoSuchTablet { .. } => false,

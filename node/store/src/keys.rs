@@ -17,6 +17,7 @@
 //! 10 shard that ended  │ partition id │ when it started
 //! 11 tombstone         │ hash64 │ partition key │ sort key
 //! 12 intent            │ hash64 │ partition key │ sort key │ attempt, 16 bytes
+//! 255 compression      │ see `compressed`; only on this node, and in no scan
 //! ```
 //!
 //! Ids, timestamps and expiries (seconds) are 8 bytes, big endian. No two writes of a partition have one timestamp. `hash64 │ partition key │ sort key` is a

@@ -11,11 +11,12 @@
 //! lies in its own tablet, in the batch of the effects that it counts.
 //!
 //! Read in this order: [`engine`], [`keys`], [`item`], [`state`], then the two engines: [`disk`]
-//! (fjall) and [`memory`] (simulated, crashes on demand). [`encrypted`] wraps either.
+//! (fjall) and [`memory`] (simulated, crashes on demand). [`encrypted`] and [`compressed`] wrap either.
 
 pub mod batch;
 pub mod change;
 pub mod collection;
+pub mod compressed;
 pub mod cursor;
 mod digest;
 pub mod disk;
@@ -39,7 +40,9 @@ pub use batch::Batch;
 pub use change::ChangeRecord;
 pub use digest::Digester;
 pub use disk::{FjallEngine, Options, Persister, Usage};
-pub use engine::{Engine, Entries, FileSpan, Ingestion, KEYSPACES, Pressure, ReadView, TableFile};
+pub use engine::{
+    Conversion, Engine, Entries, FileSpan, Ingestion, KEYSPACES, Pressure, ReadView, TableFile,
+};
 pub use error::{Error, Result};
 pub use item::{ItemFlags, ItemHeader, StoredItem};
 pub use memory::MemoryEngine;

@@ -58,6 +58,8 @@ pub enum Task {
     Balance,
     /// Delivers the changes of a partition for the trigger that began with this version of the table.
     Trigger(PartitionId, DescriptionVersion),
+    /// Compresses or expands the replicas here whose table has another class.
+    TableClass,
 }
 
 /// Where a task runs on a server.
@@ -128,6 +130,7 @@ impl Task {
             | Self::Balance
             | Self::Repair
             | Self::Scrub
+            | Self::TableClass
             | Self::Tombstones => String::new(),
         }
     }

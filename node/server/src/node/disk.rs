@@ -12,6 +12,7 @@ use stator_model::{NodeId, ReplicaId};
 use stator_replica::{
     ChangeLimits, Core, Forming, GREETED_AT_ONCE, KEEP, LONGEST_ENTRY, REMEMBER, SLEEP_AFTER, Start,
 };
+use stator_store::compressed::CompressedEngine;
 use stator_store::{Engine, FjallEngine, MemoryEngine};
 
 use super::Error;
@@ -139,6 +140,7 @@ impl Disk {
             Some(encryption) => encryption.engine(engine),
             None => engine,
         };
+        let engine = Arc::new(CompressedEngine::new(engine));
         Ok(Self { log, recovered, engine, durability, cipher, place, began })
     }
 

@@ -35,16 +35,27 @@ pub(super) fn make_room(engine: &FjallEngine, spare: u64) -> Result<()> {
     Ok(())
 }
 
-/// Rewrites a keyspace if that frees a quarter of it, and writes no more than `spare` bytes.
-fn rewrite(engine: &FjallEngine, id: u8, spare: u64) -> Result<()> {
+/// See [`crate::Engine::compact`].
+pub(super) fn compact(engine: &FjallEngine, id: u8, spare: u64) -> Result<bool> {
+    engine.check_poison()?;
+    if is_compacting(engine.keyspace(id)?) || engine.pressure(id).should_skip() {
+        return Ok(false);
+    }
+    let is_done = rewrite(engine, id, spare)?;
+    retire(engine, id)?;
+    bury(engine).map(|_| is_done)
+}
+
+/// Rewrites a keyspace if that frees a quarter of it, and writes no more than `spare` bytes. `false` if an old read is in the way.
+fn rewrite(engine: &FjallEngine, id: u8, spare: u64) -> Result<bool> {
     let keyspace = engine.keyspace(id)?;
     let bytes = keyspace.disk_space();
     let Some(spare) = spare.checked_sub(keyspace.tree.active_memtable().size()) else {
-        return Ok(());
+        return Ok(true);
     };
     if !(TABLE_BYTES..=LARGEST).contains(&bytes) || holds_more(keyspace, spare.min(bytes / 4 * 3))?
     {
-        return Ok(());
+        return Ok(true);
     }
     let tracker = &engine.db.supervisor.snapshot_tracker;
     let counted = tracker.get().saturating_sub(1);
@@ -54,13 +65,13 @@ fn rewrite(engine: &FjallEngine, id: u8, spare: u64) -> Result<()> {
     let unneeded = tracker.get_seqno_safe_to_gc();
     // IMPORTANT: what an older read may need would be written too, and was not counted.
     if unneeded <= counted {
-        return Ok(());
+        return Ok(false);
     }
     flush(engine, keyspace)?;
     settle(engine, keyspace)?;
     log::info!("rewriting keyspace {id} ({} MiB) to make room on the disk", bytes >> 20);
     let merged = engine.pace.hurry(|| keyspace.tree.major_compact(TABLE_BYTES, unneeded));
-    engine.written(merged.map_err(fjall::Error::from))
+    engine.written(merged.map_err(fjall::Error::from)).map(|()| true)
 }
 
 /// Whether what is neither deleted nor replaced has more than so many bytes.

@@ -1,0 +1,200 @@
+//! An engine that compresses the items of some tablets, each with a dictionary that is trained on them (ADR 45).
+//!
+//! ```text
+//! key 255                  the tablet's `State`
+//! key 255 │ id, 4 bytes    a dictionary of zstd
+//! a compressed value       a frame of zstd, which names its dictionary. A plain item begins with another byte
+//! ```
+//!
+//! What survives a crash is a prefix of a keyspace's writes. So a dictionary is there before its first value, and after its last.
+
+mod codec;
+mod convert;
+mod state;
+
+use std::collections::HashMap;
+use std::ops::Bound;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
+
+use bytes::Bytes;
+use stator_model::{TableClass, TabletId};
+
+use self::codec::{Codecs, DictionaryId, dictionary_of, is_compressible};
+use self::state::State;
+use crate::{
+    Batch, Conversion, Engine, Entries, FileSpan, Ingestion, Pressure, ReadView, Result, TableFile,
+    Value,
+};
+
+/// The key of a tablet's state, and the start of those of its dictionaries.
+const OWN: &[u8] = &[255];
+
+/// See the module.
+pub struct CompressedEngine {
+    inner: Arc<dyn Engine>,
+    codecs: Arc<Codecs>,
+    /// Shared by commits. A conversion has it alone, so that it never writes over a newer value.
+    writing: RwLock<()>,
+    /// For each tablet that was written, the dictionary of its new values.
+    current: Mutex<HashMap<TabletId, Option<DictionaryId>>>,
+}
+
+impl CompressedEngine {
+    /// It compresses nothing until a tablet is [converted](Engine::convert).
+    pub fn new(inner: Arc<dyn Engine>) -> Self {
+        Self {
+            inner,
+            codecs: Arc::new(Codecs::new()),
+            writing: RwLock::default(),
+            current: Mutex::default(),
+        }
+    }
+
+    fn current(&self) -> MutexGuard<'_, HashMap<TabletId, Option<DictionaryId>>> {
+        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A plain value is always right, so a state that cannot be read fails no commit.
+    fn dictionary(&self, tablet: TabletId) -> Option<DictionaryId> {
+        let read = || State::read(&*self.inner, tablet).ok()??.for_new_values();
+        *self.current().entry(tablet).or_insert_with(read)
+    }
+}
+
+impl Engine for CompressedEngine {
+    fn get(&self, tablet: TabletId, key: &[u8]) -> Result<Option<Value>> {
+        let Some(stored) = self.inner.get(tablet, key)? else { return Ok(None) };
+        if dictionary_of(key, &stored).is_none() {
+            return Ok(Some(stored));
+        }
+        let plain =
+            self.codecs.decompress(tablet, (key, stored), |key| self.inner.get(tablet, key));
+        // The dictionary may have been deleted since. A view has both, or neither.
+        plain.map(Some).or_else(|_| self.snapshot()?.get(tablet, key))
+    }
+
+    fn commit(&self, mut batch: Batch) -> Result<()> {
+        let _shared = self.writing.read().unwrap_or_else(PoisonError::into_inner);
+        let mut last = None;
+        for write in batch.writes_mut().iter_mut().filter(|it| is_compressible(it.key_in_tablet()))
+        {
+            let tablet = write.tablet();
+            last.take_if(|(of, _)| *of != tablet);
+            let (_, dictionary) = last.get_or_insert_with(|| (tablet, self.dictionary(tablet)));
+            if let (Some(id), Some(value)) = (dictionary, &mut write.value)
+                && let Some(smaller) = self.codecs.compress(&*self.inner, (tablet, *id), value)
+            {
+                *value = smaller;
+            }
+        }
+        self.inner.commit(batch)
+    }
+
+    fn snapshot(&self) -> Result<Box<dyn ReadView>> {
+        Ok(Box::new(View { inner: self.inner.snapshot()?, codecs: Arc::clone(&self.codecs) }))
+    }
+
+    fn convert(
+        &self,
+        tablet: TabletId,
+        class: TableClass,
+        is_live: &dyn Fn() -> bool,
+        spare: u64,
+    ) -> Result<Conversion> {
+        convert::Step { engine: self, tablet, is_live }.take(class, spare)
+    }
+
+    fn drop_tablets(&self, tablets: &[TabletId]) -> Result<()> {
+        // Waits for a conversion that has found one of them live.
+        drop(self.writing.read());
+        tablets.iter().for_each(|tablet| _ = self.current().remove(tablet));
+        self.inner.drop_tablets(tablets)
+    }
+
+    fn ingest(self: Arc<Self>, tablet: TabletId) -> Result<Box<dyn Ingestion>> {
+        Arc::clone(&self.inner).ingest(tablet)
+    }
+
+    fn persist(&self) -> Result<()> {
+        self.inner.persist()
+    }
+
+    fn reclaim(&self) -> Result<usize> {
+        self.inner.reclaim()
+    }
+
+    fn drop_deleted(&self, tablet: TabletId, range: (&[u8], &[u8])) -> Result<()> {
+        self.inner.drop_deleted(tablet, range)
+    }
+
+    fn free_replaced(&self) -> Result<()> {
+        self.inner.free_replaced()
+    }
+
+    fn make_room(&self, spare: u64) -> Result<()> {
+        self.inner.make_room(spare)
+    }
+
+    fn compact(&self, keyspace: u8, spare: u64) -> Result<bool> {
+        self.inner.compact(keyspace, spare)
+    }
+
+    fn tablets(&self) -> Result<Vec<TabletId>> {
+        self.inner.tablets()
+    }
+
+    fn needed_room(&self) -> u64 {
+        self.inner.needed_room()
+    }
+
+    fn files(&self, tablet: TabletId) -> Vec<FileSpan> {
+        self.inner.files(tablet)
+    }
+
+    fn table_files(&self) -> Vec<TableFile> {
+        self.inner.table_files()
+    }
+
+    fn is_sound(&self, file: &TableFile) -> Result<bool> {
+        self.inner.is_sound(file)
+    }
+
+    fn damaged_files(&self) -> Vec<TableFile> {
+        self.inner.damaged_files()
+    }
+
+    fn pressure(&self, keyspace: u8) -> Pressure {
+        self.inner.pressure(keyspace)
+    }
+}
+
+struct View {
+    inner: Box<dyn ReadView>,
+    codecs: Arc<Codecs>,
+}
+
+impl View {
+    fn plain(&self, tablet: TabletId, key: &[u8], stored: Value) -> Result<Value> {
+        self.codecs.decompress(tablet, (key, stored), |key| self.inner.get(tablet, key))
+    }
+}
+
+impl ReadView for View {
+    fn get(&self, tablet: TabletId, key: &[u8]) -> Result<Option<Value>> {
+        self.inner.get(tablet, key)?.map(|stored| self.plain(tablet, key, stored)).transpose()
+    }
+
+    fn scan(&self, tablet: TabletId, start: Bound<&[u8]>, end: Bound<&[u8]>) -> Entries<'_> {
+        let end = match end {
+            Bound::Included(key) | Bound::Excluded(key) if key < OWN => end,
+            Bound::Included(_) | Bound::Excluded(_) | Bound::Unbounded => Bound::Excluded(OWN),
+        };
+        let plain = move |entry: Result<(Bytes, Value)>| match entry {
+            Ok((key, stored)) if dictionary_of(&key, &stored).is_some() => {
+                self.plain(tablet, &key, stored).map(|value| (key, value))
+            }
+            Ok(_) | Err(_) => entry,
+        };
+        Box::new(self.inner.scan(tablet, start, end).map(plain))
+    }
+}
