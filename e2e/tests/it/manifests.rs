@@ -553,8 +553,8 @@ async fn check_refused(name: &str, file: impl AsRef<[u8]>, says: &str) {
 #[tokio::test]
 async fn a_node_does_not_start_on_files_that_are_not_good() {
     let good = on_demand("one");
-    let unknown = format!("{good}---\n{good}  vectorIndexes: []\n");
-    check_refused("unknown.yaml", unknown, "16: spec.vectorIndexes: unknown field").await;
+    let unknown = format!("{good}---\n{good}  textIndexes: []\n");
+    check_refused("unknown.yaml", unknown, "16: spec.textIndexes: unknown field").await;
     let alias = good.replace("name: one", "name: &name one, labels: {a: *name}");
     check_refused("alias.yaml", alias, "3: anchors (&name), aliases (*name)").await;
     check_refused("large.yaml", vec![b'#'; 1024 * 1024 + 1], "1: the file has more than").await;

@@ -11,7 +11,7 @@ use crate::spec::{
     AttributeDefinition, AttributeType, AutoScaling, BillingMode, ContributorInsights,
     GlobalSecondaryIndex, KeyRole, KeySchemaElement, LocalSecondaryIndex, OnDemandThroughput,
     Projection, ProjectionType, ProvisionedThroughput, StreamSpecification, StreamViewType,
-    TableSpec, Tag, TimeToLive,
+    TableSpec, Tag, TimeToLive, VectorIndex,
 };
 
 impl TableSpec {
@@ -40,9 +40,13 @@ impl TableSpec {
                 .map(|index| local_index(&table.key_schema, index))
                 .collect(),
             global_secondary_indexes: table
+                .secondary_indexes()
+                .map(|index| global_index(table, index))
+                .collect(),
+            vector_indexes: table
                 .global_indexes
                 .iter()
-                .map(|index| global_index(table, index))
+                .filter_map(VectorIndex::describing)
                 .collect(),
             billing_mode,
             provisioned_throughput,
@@ -124,7 +128,7 @@ fn global_index(table: &TableDescription, index: &GlobalIndex) -> GlobalSecondar
     }
 }
 
-fn projection(projection: &Projected) -> Projection {
+pub(crate) fn projection(projection: &Projected) -> Projection {
     let (projection_type, non_key_attributes) = match projection {
         Projected::All => (ProjectionType::All, None),
         Projected::KeysOnly => (ProjectionType::KeysOnly, None),

@@ -1,6 +1,6 @@
 //! What a manifest's author reads of the rules that the table breaks: where, what is wrong, and what would be right.
 
-use stator_model::definition::{Fault, Of, TagDraft, TagFault};
+use stator_model::definition::{Fault, Of, TagDraft, TagFault, VectorFault};
 use stator_model::{TableDraft, limits};
 
 use crate::validate::Violations;
@@ -112,6 +112,20 @@ fn words(draft: &TableDraft, fault: Fault) -> (String, String) {
             said(non_key_attributes(of), "cannot be given unless projectionType is INCLUDE")
         }
         Fault::IncludedTwice(of) => said(non_key_attributes(of), "names an attribute twice"),
+        Fault::NoVectorIndexes => said(VECTOR.to_owned(), "is empty"),
+        Fault::Vectors(conflict) => (VECTOR.to_owned(), conflict.to_string()),
+        Fault::Vector(place, fault) => {
+            let (field, problem) = match fault {
+                VectorFault::Dimensions => ("dimensions", "is 1 to 4096"),
+                VectorFault::NotDefined => {
+                    ("searchSchema", "has an attribute that is not in spec.attributeDefinitions")
+                }
+                VectorFault::Twice => ("searchSchema", "names an attribute twice"),
+                VectorFault::Hashes => ("searchSchema", "has at most one HASH"),
+                VectorFault::Filters => ("searchSchema", "has at most 18 inline filters"),
+            };
+            said(at(Of::Vector(place), field), problem)
+        }
         Fault::Tags(count) => {
             ("tags".to_owned(), format!("a table has at most {} tags, not {count}", limits::TAGS))
         }
@@ -123,12 +137,14 @@ fn words(draft: &TableDraft, fault: Fault) -> (String, String) {
 }
 
 const LOCAL: &str = "localSecondaryIndexes";
+const VECTOR: &str = "vectorIndexes";
 const GLOBAL: &str = "globalSecondaryIndexes";
 
 /// The path of a field of the table, or of an index.
 fn at(of: Of, field: &str) -> String {
     match of {
         Of::Table => field.to_owned(),
+        Of::Vector(place) => format!("{VECTOR}[{place}].{field}"),
         Of::Local(place) => format!("{LOCAL}[{place}].{field}"),
         Of::Global(place) => format!("{GLOBAL}[{place}].{field}"),
     }

@@ -21,11 +21,13 @@ use crate::validate::Violations;
 mod indexes;
 mod insights;
 mod scaling;
+mod vectors;
 
 pub use indexes::{AttributeDefinition, AttributeType, KeyRole, KeySchemaElement};
 pub(crate) use indexes::{GlobalSecondaryIndex, LocalSecondaryIndex, Projection, ProjectionType};
 pub(crate) use insights::ContributorInsights;
 pub use scaling::{AutoScaling, ScaledUnits, ScalingMode, seconds, seconds_or_days};
+pub(crate) use vectors::VectorIndex;
 
 /// What a table is to be.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,7 +41,7 @@ pub struct TableSpec {
         schemars(length(min = 3, max = 255), regex(pattern = r"^[a-zA-Z0-9_.-]+$"))
     )]
     pub table_name: Option<String>,
-    /// The types of the key attributes, and of no others.
+    /// The types of the attributes of keys and search schemas, and of no others.
     #[cfg_attr(feature = "schema", schemars(length(min = 1, max = 47), extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["attributeName"])))]
     pub attribute_definitions: Vec<AttributeDefinition>,
     /// The primary key: HASH, then RANGE if there is one. Cannot be changed.
@@ -54,6 +56,10 @@ pub struct TableSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(length(max = 20)))]
     pub global_secondary_indexes: Vec<GlobalSecondaryIndex>,
+    /// Its vector indexes, with PAY_PER_REQUEST and only then. They are made, replaced and deleted like global secondary indexes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "schema", schemars(length(max = 5)))]
+    pub vector_indexes: Vec<VectorIndex>,
     /// How the table is paid for; PROVISIONED if absent, as in CreateTable.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub billing_mode: Option<BillingMode>,

@@ -111,6 +111,8 @@ impl TableSpec {
             GlobalIndexDraft { index: draft_index(violations, &path, index), throughput }
         });
         let global: Vec<GlobalIndexDraft> = global.collect();
+        let vectors = self.vector_indexes.iter().enumerate();
+        let vectors: Vec<_> = vectors.map(|(at, index)| index.draft(violations, at)).collect();
         let tags = self.tags.iter().flatten();
         TableDraft {
             attributes,
@@ -118,6 +120,7 @@ impl TableSpec {
             // A list without entries is as good as none.
             local_indexes: Some(local).filter(|list| !list.is_empty()),
             global_indexes: Some(global).filter(|list| !list.is_empty()),
+            vector_indexes: Some(vectors).filter(|list| !list.is_empty()),
             stream: self.stream_specification.map(stream),
             expiry_attribute: expiry_attribute(violations, self.time_to_live.as_ref()),
             mode: match self.billing_mode.unwrap_or_default() {
@@ -142,7 +145,7 @@ fn keys(elements: &[KeySchemaElement]) -> Vec<KeyElement> {
 }
 
 /// The index at this path, by its name, its key and what it holds.
-fn draft_index(
+pub(crate) fn draft_index(
     violations: &mut Violations,
     path: &str,
     (name, key_schema, projection): (&str, &[KeySchemaElement], &Projection),
@@ -220,7 +223,12 @@ pub(crate) fn check_name(violations: &mut Violations, path: &str, what: &str, na
 }
 
 /// Checks the name of an attribute; `what` is "an attribute" or likewise.
-fn check_attribute_name(violations: &mut Violations, path: String, what: &str, name: &str) {
+pub(crate) fn check_attribute_name(
+    violations: &mut Violations,
+    path: String,
+    what: &str,
+    name: &str,
+) {
     let length = name.chars().count();
     if !(1..=limits::KEY_NAME_BYTES).contains(&length) {
         let most = limits::KEY_NAME_BYTES;

@@ -7,9 +7,10 @@ use std::sync::Arc;
 use rpds::RedBlackTreeMapSync as SharedMap;
 use stator_model::transfer::{Job, JobId};
 use stator_model::trigger::Trigger;
+use stator_model::vector::VectorIndex;
 use stator_model::{
-    Backup, BackupId, ClusterId, DescriptionVersion, Location, NodeId, ObjectStore, PartitionId,
-    RemoteCluster, ReplicaId, TableDescription, TableId, TableStatus, ThroughputMode,
+    Backup, BackupId, ClusterId, DescriptionVersion, GlobalIndex, Location, NodeId, ObjectStore,
+    PartitionId, RemoteCluster, ReplicaId, TableDescription, TableId, TableStatus, ThroughputMode,
 };
 
 use crate::decide::is_settled;
@@ -143,6 +144,11 @@ impl Catalog {
         table: &TableDescription,
     ) -> impl Iterator<Item = &Arc<TableDescription>> {
         table.global_indexes.iter().filter_map(|index| self.tables.get(&index.id))
+    }
+
+    /// The vector index whose entries are in the table of this id.
+    pub fn vector_index(&self, id: TableId) -> Option<(&GlobalIndex, &Arc<VectorIndex>)> {
+        self.table(&self.table(&id)?.index_of?)?.vector_indexes().find(|(index, _)| index.id == id)
     }
 
     /// A table by its id.

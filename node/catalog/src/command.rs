@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use stator_model::resource_policy::OtherRevision;
 use stator_model::transfer::Job;
+use stator_model::vector::VectorConflict;
 use stator_model::{
     Backup, DescriptionVersion, HashSecret, KeyAttribute, KeyType, Loading, PartitionId,
     Replication, SettingsRefusal, TableDefinition, TableDescription, TableId, TableOwner,
@@ -227,6 +228,9 @@ pub enum Outcome {
 /// Why a global index is not made, changed or deleted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum IndexRefusal {
+    /// A vector index does not fit the table.
+    #[error(transparent)]
+    Vector(#[from] VectorConflict),
     /// An index of a provisioned table has units of its own.
     #[error("index {name:?} would have no units")]
     WithoutUnits {

@@ -128,7 +128,9 @@ impl Catalog {
         check_tags(definition.settings.tags.len())?;
         self.check_level(definition.stream.is_some(), FeatureLevel::STREAMS)?;
         self.check_level(definition.expiry_attribute.is_some(), FeatureLevel::TIME_TO_LIVE)?;
-        self.check_level(!definition.global_indexes.is_empty(), FeatureLevel::GLOBAL_INDEXES)?;
+        for index in &definition.global_indexes {
+            self.check_level(true, indexes::level_of(index))?;
+        }
         self.check_level(true, level_of_settings(&definition.settings))?;
         self.check_level(new.replication.is_some(), FeatureLevel::REGIONS)?;
         let mut table = TableDescription { loading: self.loading_of(new)?, ..describe(new, now) };
@@ -140,7 +142,9 @@ impl Catalog {
         let share = NonZeroU32::new(room.checked_div(count).unwrap_or_default());
         let each = share.unwrap_or(NonZeroU32::MIN).min(new.partitions);
         let indexes = table.global_indexes.iter();
-        let indexes = indexes.map(|index| (Arc::new(entries_of(&table, index)), each));
+        let indexes = indexes.map(|index| {
+            (Arc::new(entries_of(&table, index)), indexes::first_partitions(index, each))
+        });
         let tables = std::iter::once((Arc::clone(&table), new.partitions)).chain(indexes);
         let changes = self.with_partitions(tables.collect())?;
         Ok(Decision { changes, outcome: Outcome::Creating(table) })
@@ -256,7 +260,7 @@ impl Catalog {
         let partitions: Vec<_> =
             self.partitions_of(table.id).iter().flat_map(|it| it.with_child()).collect();
         let made = indexes::update(&mut updated, updates, &partitions)?;
-        self.check_level(made.is_some(), FeatureLevel::GLOBAL_INDEXES)?;
+        made.iter().try_for_each(|index| self.check_level(true, indexes::level_of(index)))?;
         if self.check_level(true, FeatureLevel::THROUGHPUT).is_ok() {
             indexes::note_unit_changes(table, &mut updated, now);
         }
@@ -282,7 +286,8 @@ impl Catalog {
                 let count = u32::try_from(partitions.len()).unwrap_or(u32::MAX);
                 let count = NonZeroU32::new(count.min(INITIAL_PARTITIONS));
                 let entries = Arc::new(entries_of(&updated, &index));
-                self.with_partitions(vec![(entries, count.unwrap_or(NonZeroU32::MIN))])?
+                let count = indexes::first_partitions(&index, count.unwrap_or(NonZeroU32::MIN));
+                self.with_partitions(vec![(entries, count)])?
             }
             None => Vec::new(),
         };
@@ -298,6 +303,11 @@ impl Catalog {
         Claim::Client.owner_of(table)?;
         region::check_steady(table)?;
         check_deletion(table)?;
+        if table.status == TableStatus::Active
+            && table.vector_indexes().any(|(index, _)| index.filling.is_some())
+        {
+            return Err(in_use(&with_status(table, TableStatus::Updating)));
+        }
         Ok(self.deleting(TableDescription::clone(table), now))
     }
 

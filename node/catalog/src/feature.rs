@@ -75,6 +75,8 @@ impl FeatureLevel {
     pub const REPLICA_SETTINGS: Self = Self(14);
     /// Stores compress the tables of the class for infrequent access.
     pub const COMPRESSION: Self = Self(14);
+    /// Tables may have vector indexes.
+    pub const VECTOR_INDEXES: Self = Self(14);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(15);
 

@@ -10,7 +10,8 @@ use stator_admin_client::metrics::Series;
 
 /// The busiest partitions that a sample has.
 const PARTITIONS: usize = 200;
-const READS: [&str; 5] = ["GetItem", "BatchGetItem", "Query", "Scan", "TransactGetItems"];
+const READS: [&str; 6] =
+    ["GetItem", "BatchGetItem", "Query", "Scan", "SearchVectors", "TransactGetItems"];
 const WRITES: [&str; 5] =
     ["PutItem", "UpdateItem", "DeleteItem", "BatchWriteItem", "TransactWriteItems"];
 

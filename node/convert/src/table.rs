@@ -26,7 +26,7 @@ const MOVED: [(&str, &str); 6] = [
 ];
 
 /// Settings that a manifest cannot have as they are, and what to do.
-const LEFT_OUT: [(&str, &str); 7] = [
+const LEFT_OUT: [(&str, &str); 6] = [
     (
         "SSESpecification SSEDescription",
         "nodes encrypt with their own keys; name one of those in sseSpecification",
@@ -42,7 +42,6 @@ const LEFT_OUT: [(&str, &str); 7] = [
     ("KinesisStreamSpecification", "use a Trigger with the target kinesis"),
     ("ImportSourceSpecification", "use ImportTable, or `stator load`"),
     ("WarmThroughput", "partitioning.minPartitions prepares a table for load"),
-    ("VectorIndexes", "Stator has no vector indexes"),
 ];
 
 /// Fields of DescribeTable that are no settings.
@@ -54,7 +53,7 @@ const DESCRIPTIVE: &str = "TableArn TableId TableStatus TableSizeBytes ItemCount
 /// Changes the table, and then each of its indexes.
 pub(crate) fn with_indexes(table: &mut Node, mut change: impl FnMut(&mut Node)) {
     change(table);
-    for indexes in ["GlobalSecondaryIndexes", "LocalSecondaryIndexes"] {
+    for indexes in ["GlobalSecondaryIndexes", "LocalSecondaryIndexes", "VectorIndexes"] {
         table.list_at(indexes).iter_mut().for_each(&mut change);
     }
 }

@@ -130,7 +130,7 @@ pub async fn of_table(env: &impl Environment, name: &str) -> Result<HotKeys, Fai
     let table = env.view(|view| view.catalog.table_by_name(name).cloned());
     let table =
         table.ok_or_else(|| Failure::new(Reason::NotFound, format!("there is no table {name}")))?;
-    let indexes = table.global_indexes.iter().map(|index| (index.id, Some(index.name.clone())));
+    let indexes = table.secondary_indexes().map(|index| (index.id, Some(index.name.clone())));
     let mut work = Vec::new();
     for (id, index) in std::iter::once((table.id, None)).chain(indexes) {
         if let Some((_, schema)) = env.view(|view| counted_keys(&view.catalog, env.settings(), id))

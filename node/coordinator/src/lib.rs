@@ -3,7 +3,7 @@
 //! | layer | modules | may use |
 //! |---|---|---|
 //! | entry points | [`items`], [`tables`], `backups`, [`admin`], [`declared`], [`serve`], [`tasks`] | all below, and each other without a cycle |
-//! | features | [`archive`], [`balance`], [`expiry`], [`hot_keys`], [`indexes`], [`regions`], `repair`, [`scrub`], [`sidecars`], [`splits`], `table_class`, [`transactions`], [`transfer`], [`triggers`], [`upkeep`] | the base; `transfer` also the archive |
+//! | features | [`archive`], [`balance`], [`expiry`], [`hot_keys`], [`indexes`], [`regions`], `repair`, [`scrub`], [`sidecars`], [`splits`], `table_class`, [`transactions`], [`transfer`], [`triggers`], [`upkeep`], `vectors` | the base; `transfer` also the archive |
 //! | base | `base` | nothing above |
 //!
 //! A test checks that table (ADR 33).
@@ -38,6 +38,7 @@ pub mod transactions;
 pub mod transfer;
 pub mod triggers;
 pub mod upkeep;
+mod vectors;
 
 pub use base::calls::{Call, Calls};
 pub use base::environment::{Environment, Lost, Rpc, within};

@@ -23,6 +23,8 @@ pub(crate) fn task(view: &Published) -> Option<Task> {
 /// `None` if nothing of it can be compressed.
 fn class(view: &Published, table: &TableDescription) -> Option<TableClass> {
     let table = match table.index_of {
+        // Floats do not get smaller.
+        Some(_) if view.catalog.vector_index(table.id).is_some() => return None,
         Some(indexed) => view.catalog.table(&indexed)?,
         None => table,
     };
@@ -48,9 +50,7 @@ pub(crate) async fn run(here: &impl Environment) {
                 }
             }
         });
-        let items =
-            |handle: &ReplicaHandle| handle.statistics().0.cast_signed().max(1).cast_unsigned();
-        let total = due.iter().map(|(handle, ..)| items(handle)).sum();
+        let total = due.iter().map(|(handle, ..)| handle.items().max(1)).sum();
         Task::TableClass.update(here, |it| (it.done, it.total) = (0, Some(total)));
         for (handle, id, state) in due {
             match convert(here, &handle, state.0).await {

@@ -13,7 +13,7 @@ pub use self::report::{answer, of_cluster, of_node};
 use crate::base::status::{Running, Status};
 use crate::{
     Environment, Task, Thread, archive, balance, expiry, indexes, regions, repair, scrub, sidecars,
-    splits, table_class, transactions, transfer, triggers, upkeep,
+    splits, table_class, transactions, transfer, triggers, upkeep, vectors,
 };
 
 /// The tasks that a thread of this node is to run now, in an order that depends on the view alone.
@@ -34,6 +34,7 @@ pub fn wanted(view: &Published, thread: Thread) -> Vec<Task> {
                 always,
                 Vec::from_iter(balance::task(view)),
                 Vec::from_iter(table_class::task(view)),
+                Vec::from_iter(vectors::task(view)),
             ]
             .concat()
         }
@@ -71,6 +72,7 @@ async fn run(env: &impl Environment, task: Task) {
         Task::Members(table) => Box::pin(regions::round::run(env, table)).await,
         Task::Trigger(partition, since) => _ = Box::pin(triggers::run(env, partition, since)).await,
         Task::TableClass => Box::pin(table_class::run(env)).await,
+        Task::Vectors => Box::pin(vectors::run(env)).await,
         Task::Repair => Box::pin(repair::run(env)).await,
         Task::Scrub => Box::pin(scrub::run(env)).await,
         Task::Balance => Box::pin(balance::run(env)).await,

@@ -243,7 +243,14 @@ mod tests {
             requester: None,
             table,
             place: Place { bucket: "lake".to_owned(), owner: None, prefix: None },
-            task: JobKind::Export(Export { format, extent, is_typed: true, is_timed: true }),
+            task: JobKind::Export(Export {
+                filter: None,
+                kms_key: None,
+                format,
+                extent,
+                is_typed: true,
+                is_timed: true,
+            }),
             progress: Progress::default(),
             end: None,
         };

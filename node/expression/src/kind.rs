@@ -11,6 +11,8 @@ pub enum Kind {
     Filter,
     /// Which items a Query reads.
     KeyCondition,
+    /// Which entries a SearchVectors looks among.
+    Search,
     /// Which parts of an item a read returns.
     Projection,
     /// What an UpdateItem changes.
@@ -25,6 +27,7 @@ impl Kind {
             Self::Filter => "FilterExpression",
             Self::KeyCondition => "KeyConditionExpression",
             Self::Projection => "ProjectionExpression",
+            Self::Search => "SearchConditionExpression",
             Self::Update => "UpdateExpression",
         }
     }
@@ -32,7 +35,7 @@ impl Kind {
     /// The words that are part of the grammar, and so never a bare name, in upper case.
     pub(crate) const fn keywords(self) -> &'static [&'static str] {
         match self {
-            Self::Condition | Self::Filter | Self::KeyCondition => {
+            Self::Condition | Self::Filter | Self::KeyCondition | Self::Search => {
                 &["AND", "BETWEEN", "IN", "NOT", "OR"]
             }
             Self::Projection => &[],

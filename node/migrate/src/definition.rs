@@ -6,6 +6,7 @@ use aws_sdk_dynamodb::types::{
     OnDemandThroughput, PointInTimeRecoverySpecification, PointInTimeRecoveryStatus,
     ProvisionedThroughput, ProvisionedThroughputDescription, StreamSpecification, StreamViewType,
     TableStatus, Tag, TimeToLiveSpecification, TimeToLiveStatus, UpdateGlobalSecondaryIndexAction,
+    VectorIndex,
 };
 
 use crate::error::Result;
@@ -112,8 +113,19 @@ impl Table {
             request =
                 request.local_secondary_indexes(like.set_projection(index.projection).build()?);
         }
+        let mut used: Vec<_> = keys.into_iter().map(|key| key.attribute_name).collect();
+        for index in source.vector_indexes.unwrap_or_default() {
+            used.extend(index.search_schema().iter().map(|it| it.attribute_name.clone()));
+            let like = VectorIndex::builder()
+                .set_index_name(index.index_name)
+                .set_vector_attribute(index.vector_attribute)
+                .set_dimensions(index.dimensions)
+                .set_distance_function(index.distance_function)
+                .set_search_schema(index.search_schema);
+            request = request.vector_indexes(like.set_projection(index.projection).build()?);
+        }
         let mut attributes = source.attribute_definitions.unwrap_or_default();
-        attributes.retain(|it| keys.iter().any(|key| key.attribute_name == it.attribute_name));
+        attributes.retain(|it| used.contains(&it.attribute_name));
         let request = request.set_attribute_definitions(Some(attributes));
         match side.call("CreateTable", || request.clone().send()).await {
             Err(error) if !error.is("ResourceInUseException") => return Err(error),

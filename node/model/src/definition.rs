@@ -26,9 +26,10 @@ mod fault;
 
 pub use draft::{
     BillingMode, GlobalIndexDraft, IndexDraft, KeyElement, KeyRole, ProjectionDraft,
-    ProjectionType, StreamDraft, TableDraft, TagDraft, ThroughputDraft,
+    ProjectionType, SearchElement, StreamDraft, TableDraft, TagDraft, ThroughputDraft,
+    VectorIndexDraft,
 };
-pub use fault::{Fault, Of, TagFault};
+pub use fault::{Fault, Of, TagFault, VectorFault};
 
 /// A table as its clients define it, but for its name.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -233,6 +234,7 @@ fn index_updates(
     let is_same = |left: &GlobalIndex, right: &GlobalIndex| {
         left.name == right.name
             && left.key_schema == right.key_schema
+            && left.vector == right.vector
             && in_order(&left.projection) == in_order(&right.projection)
     };
     let old = are.iter().find(|index| !wanted.iter().any(|it| is_same(it, index)));

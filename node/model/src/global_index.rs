@@ -7,17 +7,20 @@
 //! 8 bytes, big endian         │ terminated    │ terminated, if there is one │ terminated, likewise
 //! ```
 //!
-//! Keys of several attributes are [one behind the other](crate::key_attributes).
+//! Keys of several attributes are [one behind the other](crate::key_attributes). In a vector index without a key, an entry lies where its item does.
 //!
 //! The form is on disk: it never changes.
 
+use std::sync::Arc;
+
+use crate::vector::{VectorIndex, pack};
 use crate::{
-    AttributeMap, Billing, DescriptionVersion, Item, ItemView, KeyAttribute, KeyAttributes,
-    KeySchema, Location, OnDemandCaps, PartitionId, Projection, TableDescription, TableId,
-    UnitChanges, Warmth,
+    AttributeMap, AttributeValue, Billing, DescriptionVersion, Item, ItemView, KeyAttribute,
+    KeyAttributes, KeySchema, Location, OnDemandCaps, PartitionId, Projection, TableDescription,
+    TableId, UnitChanges, Warmth,
 };
 
-/// A global secondary index of a table.
+/// A global secondary index of a table, or a vector index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GlobalIndex {
     /// This life of the index. Its partitions belong to a table of this id, which has no name that a client could say.
@@ -38,6 +41,8 @@ pub struct GlobalIndex {
     pub warm: Option<Warmth>,
     /// `None`: it has all that it should have.
     pub filling: Option<Filling>,
+    /// What makes it a vector index, if it is one.
+    pub vector: Option<Arc<VectorIndex>>,
 }
 
 /// How far an index is that came when items were there.
@@ -66,13 +71,23 @@ impl GlobalIndex {
 
     /// The entry of an item of this table; `None` if it lacks a key of the index, and so is not in it.
     pub fn entry(&self, table: &KeySchema, item: &dyn ItemView) -> Option<Item> {
-        let entry = self.projection.of(item, &|name| self.is_key(table, name));
+        let mut entry = self.projection.of(item, &|name| self.is_required(table, name));
+        if let Some(vector) = &self.vector {
+            let value = entry
+                .get(&vector.attribute)
+                .filter(|_| vector.mismatch(|name| entry.get(name)).is_none())?;
+            let packed = pack(&vector.floats(value).ok()?);
+            entry.insert(vector.attribute.clone(), AttributeValue::B(packed));
+        }
         self.key_schema.are_in(&entry).then_some(entry)
     }
 
     /// Where the entry with these attributes lies, if they have all its keys.
     pub fn location(&self, table: &TableDescription, entry: &AttributeMap) -> Option<Location> {
         let item = table.key_schema.item_key(entry).ok()?;
+        if self.key_schema.partition.is_empty() {
+            return Some(item.location(&table.hash_secret));
+        }
         let mut bytes = self.key_schema.place(entry, &table.hash_secret)?;
         item.partition.encode_ordered(&mut bytes);
         if let Some(sort) = &item.sort {
@@ -83,7 +98,28 @@ impl GlobalIndex {
 
     /// Whether entries have this attribute if their items have it.
     pub fn holds(&self, table: &KeySchema, name: &str) -> bool {
-        self.projection.holds(name, &|name| self.is_key(table, name))
+        self.projection.holds(name, &|name| self.is_required(table, name))
+    }
+
+    /// Whether entries have this attribute whatever their projection is.
+    fn is_required(&self, table: &KeySchema, name: &str) -> bool {
+        self.is_key(table, name) || self.vector.as_ref().is_some_and(|it| it.uses(name))
+    }
+
+    /// The attributes whose types it defines.
+    pub fn defined(&self) -> impl Iterator<Item = &KeyAttribute> {
+        self.key_schema.attributes().chain(self.filters())
+    }
+
+    /// The inline filters of a vector index.
+    pub fn filters(&self) -> impl Iterator<Item = &KeyAttribute> {
+        let schema = self.vector.iter().flat_map(|it| &it.schema);
+        schema.filter(|it| !self.key_schema.partition.contains(it))
+    }
+
+    /// How many attributes count as projected.
+    pub fn included(&self) -> usize {
+        self.projection.included() + self.vector.iter().count() + self.filters().count()
     }
 
     /// Whether an attribute is of the key of the table or of the index.
@@ -102,6 +138,7 @@ mod tests {
         let attribute = |name: &str| KeyAttribute { name: name.to_owned(), key_type: KeyType::S };
         let key_schema = KeySchema { partition: attribute("pk"), sort: Some(attribute("sk")) };
         let index = GlobalIndex {
+            vector: None,
             id: TableId::from_bytes([2; 16]),
             name: "i".to_owned(),
             key_schema: KeyAttributes { partition: vec![attribute("by")], sort: Vec::new() },

@@ -11,7 +11,7 @@ use crate::{AttributeMap, AttributeValue, HashSecret, KeyAttribute, KeySchema, K
 /// Which attributes find a partition, and which its items are sorted by.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyAttributes {
-    /// Those of the partition key (HASH on the wire): one at least.
+    /// Those of the partition key (HASH on the wire): one at least, except in a vector index.
     pub partition: Vec<KeyAttribute>,
     /// Those of the sort key (RANGE on the wire), the first before the others.
     pub sort: Vec<KeyAttribute>,

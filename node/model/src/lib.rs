@@ -62,6 +62,7 @@ pub mod transfer;
 pub mod trigger;
 pub mod update;
 pub mod value;
+pub mod vector;
 
 pub use archive::{
     ArchivedTable, Archiving, Backup, BackupId, BackupKind, BackupState, ClusterId, Loading,

@@ -17,6 +17,12 @@ pub const KEY_NAME_BYTES: usize = 255;
 pub const KEY_ATTRIBUTES: usize = 4;
 /// Global secondary indexes of a table.
 pub const GLOBAL_INDEXES: usize = 20;
+/// Vector indexes of a table.
+pub const VECTOR_INDEXES: usize = 5;
+/// Dimensions of a vector.
+pub const DIMENSIONS: u16 = 4096;
+/// Inline filters of a vector index.
+pub const INLINE_FILTERS: usize = 18;
 /// Attributes that all indexes of a table together include by name.
 pub const INCLUDED_ATTRIBUTES: usize = 100;
 /// Bytes of the name of any other attribute.

@@ -68,7 +68,7 @@ impl Setting {
             Some(name) => table
                 .global_indexes
                 .iter()
-                .find(|it| it.name == name)
+                .find(|it| it.name == name && it.vector.is_none())
                 .map(|it| (it.billing, it.on_demand))?,
         };
         let target = settings.auto_scaling.target(self.index(), Access::Read).cloned();

@@ -264,7 +264,7 @@ pub struct TableDescription {
     pub key_schema: KeySchema,
     /// Its local secondary indexes, in the order in which they were given.
     pub local_indexes: Vec<LocalIndex>,
-    /// Its global secondary indexes, likewise.
+    /// Its global secondary indexes and vector indexes, likewise.
     pub global_indexes: Vec<GlobalIndex>,
     /// The table whose global index has its partitions here: then this is none that clients can name, and its items are
     /// entries.
@@ -316,13 +316,13 @@ impl TableDescription {
     /// How the table or this global index is paid for, and when its units were changed; `None` if there is no such index.
     pub fn billing_of(&self, index: Option<&str>) -> Option<(Billing, UnitChanges)> {
         let Some(name) = index else { return Some((self.billing, self.history.units)) };
-        let index = self.global_indexes.iter().find(|index| index.name == name)?;
+        let index = self.secondary_indexes().find(|index| index.name == name)?;
         Some((index.billing, index.unit_changes))
     }
 
-    /// The key attributes of its indexes, but for those that local ones share with it. One may be a key of several.
+    /// The key attributes and inline filters of its indexes, but for those that local ones share with it. One may be a key of several.
     pub fn index_keys(&self) -> impl Iterator<Item = &KeyAttribute> {
-        let global = self.global_indexes.iter().flat_map(|index| index.key_schema.attributes());
+        let global = self.global_indexes.iter().flat_map(GlobalIndex::defined);
         self.local_indexes.iter().map(|index| &index.sort).chain(global)
     }
 

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use serde::de::MapAccess;
 use stator_expression::Projection;
+use stator_model::vector::Sizing;
 use stator_model::{AttributeMap, ItemSize, Location, SharedItem, TableDescription, TableId};
 use stator_protocol::{
     ApiError, Attributes, Entries, Entry, JsonKind, JsonWriter, Scope, Shape, WrittenKey, parse,
@@ -187,6 +188,7 @@ impl Input {
             }
             batch.tables.push(OfTable {
                 table: table.id,
+                sizing: table.sizing(),
                 given: Arc::clone(wanted.table.given()),
                 consistent: wanted.consistent,
                 projection: wanted.projection,
@@ -266,6 +268,7 @@ pub struct BatchGetItem {
 
 /// What was found in one table.
 struct OfTable {
+    sizing: Sizing,
     table: TableId,
     given: Arc<str>,
     consistent: bool,
@@ -313,6 +316,7 @@ impl BatchGetItem {
         };
         self.room = room;
         self.next += 1;
+        let size = item.as_deref().map_or(size, |item| of_table.sizing.of(item));
         of_table.units += CapacityUnits::of_read(size, of_table.consistent);
         let projection = of_table.projection.as_ref().map(|given| &given.projection);
         of_table.items.extend(item.map(|item| projected(projection, item)));

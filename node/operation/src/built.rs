@@ -77,6 +77,7 @@ pub const OPERATIONS: &[OperationSpec] = &[
     spec!(Read, BatchGetItem),
     spec!(Read, Query),
     spec!(Read, Scan),
+    spec!(Read, SearchVectors),
     spec!(Write, TransactWriteItems),
     spec!(Read, TransactGetItems),
     OperationSpec { action: "dynamodb:PartiQL*", ..spec!(Statement, ExecuteStatement) },

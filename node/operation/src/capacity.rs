@@ -65,6 +65,8 @@ pub struct Consumed {
     table: CapacityUnits,
     local: Arms,
     global: Arms,
+    /// Bytes that were written to each vector index.
+    pub(crate) vectors: BTreeMap<String, u32>,
 }
 
 impl Consumed {
@@ -97,6 +99,14 @@ impl Consumed {
         add(&mut self.local, more);
     }
 
+    /// Adds what was written to vector indexes.
+    pub(crate) fn add_vectors(&mut self, more: impl IntoIterator<Item = (String, u32)>) {
+        for (name, bytes) in more {
+            let sum = self.vectors.entry(name).or_default();
+            *sum = sum.saturating_add(bytes);
+        }
+    }
+
     /// Adds what was taken of global indexes.
     pub(crate) fn add_global(&mut self, more: impl IntoIterator<Item = (String, CapacityUnits)>) {
         add(&mut self.global, more);
@@ -120,6 +130,7 @@ impl AddAssign for Consumed {
         self.table += more.table;
         self.add_local(more.local);
         self.add_global(more.global);
+        self.add_vectors(more.vectors);
     }
 }
 
@@ -199,6 +210,9 @@ impl Charge {
             figure(figures, consumed.total());
             if self.wanted == ReturnConsumedCapacity::Indexes {
                 arm(figures.member("Table"), consumed.table);
+                if !consumed.vectors.is_empty() {
+                    figures.member("VectorIndexes").object(|it| write_vectors(it, consumed));
+                }
                 for (kind, arms) in [
                     ("LocalSecondaryIndexes", &consumed.local),
                     ("GlobalSecondaryIndexes", &consumed.global),
@@ -213,6 +227,14 @@ impl Charge {
                 }
             }
         });
+    }
+}
+
+fn write_vectors(indexes: &mut JsonWriter, consumed: &Consumed) {
+    for (name, bytes) in &consumed.vectors {
+        indexes
+            .member(name)
+            .object(|it| it.member("VectorWriteRequestBytes").double((*bytes).into()));
     }
 }
 

@@ -18,7 +18,7 @@ use crate::put_item::PutItem;
 use crate::recording::Recording;
 use crate::transaction::{Admission, Finish, Prepare, RowCommand};
 use crate::update_item::UpdateItem;
-use crate::{Written, global_index};
+use crate::{Written, global_index, vector_index};
 
 /// A write of one item, validated against one version of its table.
 #[derive(Clone, Debug)]
@@ -335,6 +335,9 @@ impl ItemCommand {
             }
             if let (true, Ok(written)) = (is_summed, &mut evaluation.reply) {
                 written.consumed.add_global(global_index::arms(table, before, write.after()));
+                written
+                    .consumed
+                    .add_vectors(vector_index::written_bytes(table, [before, write.after()]));
             }
         }
         evaluation

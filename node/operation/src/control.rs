@@ -144,7 +144,7 @@ impl Alteration {
     /// Those of the operation for the ARN of a table elsewhere, and for a table that is being restored: it is not found yet.
     pub fn validate(&self, catalog: &Catalog, service: &ServiceInfo) -> Result<Command, ApiError> {
         let command = match self {
-            Self::UpdateTable(input) => input.validate(service),
+            Self::UpdateTable(input) => input.validate(catalog, service),
             Self::UpdateTimeToLive(input) => input.validate(service),
             Self::TagResource(input) => input.validate(service),
             Self::UntagResource(input) => input.validate(service),

@@ -18,7 +18,7 @@ use stator_protocol::{ApiError, JsonWriter, parse};
 
 use crate::constraint::{Violations, none_refused};
 use crate::resource_policy;
-use crate::{DescribedTable, ServiceInfo, TableReference, refusal, settings};
+use crate::{DescribedTable, ServiceInfo, TableReference, refusal, settings, vector_index};
 
 use members::Members;
 
@@ -96,6 +96,7 @@ fn definition(
     let settings = it.settings.check(&mut violations);
     let stream = it.stream.and_then(|stream| stream.check(&mut violations));
     let local_indexes = indexes::local(&mut violations, "localSecondaryIndexes", it.local_indexes);
+    let vector_indexes = vector_index::drafts(&mut violations, "vectorIndexes", it.vector_indexes);
     finish(violations)?;
 
     none_refused(operation, &it.present)?;
@@ -109,6 +110,7 @@ fn definition(
         key_schema: key_schema.expect("an absent key schema is a violation"),
         local_indexes,
         global_indexes,
+        vector_indexes,
         stream,
         expiry_attribute: None,
         mode: mode.unwrap_or_default(),

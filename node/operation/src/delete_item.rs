@@ -135,7 +135,8 @@ impl DeleteItem {
     /// Removes whatever is there and returns it if that was asked for; writes nothing if nothing is
     /// there. Charged for the item that was.
     pub(crate) fn evaluate(&self, current: Option<SharedItem>) -> Evaluation {
-        let before = current.as_ref().map_or(ItemSize::default(), |item| item.size());
+        let before =
+            current.as_deref().map_or(ItemSize::default(), |item| self.table.sizing().of(item));
         // In a global table it also counts against a put that is still on its way.
         let write =
             (current.is_some() || self.table.global().is_some()).then_some(ItemWrite::Delete);

@@ -13,7 +13,7 @@ use stator_protocol::JsonWriter;
 
 use crate::backups::restore;
 use crate::streams::label;
-use crate::{ServiceInfo, overrides, settings};
+use crate::{ServiceInfo, overrides, settings, vector_index};
 
 /// What a table holds, as far as is known. The service renews these every six hours or so.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -154,7 +154,7 @@ impl DescribedTable {
     /// The key attributes of the table and of its indexes.
     fn key_attributes(&self) -> Vec<&KeyAttribute> {
         let mut attributes: Vec<&KeyAttribute> = self.table.key_schema.attributes().collect();
-        let gone = self.gone.iter().flat_map(|index| index.key_schema.attributes());
+        let gone = self.gone.iter().flat_map(GlobalIndex::defined);
         for key in self.table.index_keys().chain(gone) {
             if attributes.iter().all(|known| known.name != key.name) {
                 attributes.push(key);
@@ -163,50 +163,55 @@ impl DescribedTable {
         attributes
     }
 
-    /// An index that has all its items is as far as its table.
     fn write_global_indexes(&self, description: &mut JsonWriter) {
-        if self.table.global_indexes.is_empty() && self.gone.is_empty() {
-            return;
+        let all = || self.table.global_indexes.iter().chain(&self.gone);
+        let secondary = || all().filter(|index| index.vector.is_none());
+        if secondary().next().is_some() {
+            description.member("GlobalSecondaryIndexes").array(|list| {
+                secondary().for_each(|index| list.object(|it| self.write_global_index(it, index)));
+            });
         }
-        let status = match self.table.status {
+        vector_index::write_all(description, all(), |it, index| {
+            self.write_index_status(it, index);
+            self.write_index_size(it, index);
+        });
+    }
+
+    fn write_global_index(&self, description: &mut JsonWriter, index: &GlobalIndex) {
+        description.member("IndexName").text(&index.name);
+        description.member("KeySchema").array(|list| write_key_schema(list, &index.key_schema));
+        write_projection(description.member("Projection"), &index.projection);
+        self.write_index_status(description, index);
+        self.write_units(description, index.billing, index.unit_changes);
+        write_caps(description, index.on_demand);
+        write_warmth(description, (index.warmth(), index.warm.is_some()), self.index_status(index));
+        self.write_index_size(description, index);
+    }
+
+    /// An index that has all its items is as far as its table.
+    fn index_status(&self, index: &GlobalIndex) -> TableStatus {
+        match self.table.status {
+            _ if self.gone.contains(index) => TableStatus::Deleting,
+            _ if index.filling.is_some() => TableStatus::Creating,
             TableStatus::Updating => TableStatus::Active,
             status @ (TableStatus::Creating | TableStatus::Active | TableStatus::Deleting) => {
                 status
             }
-        };
-        description.member("GlobalSecondaryIndexes").array(|list| {
-            for index in &self.table.global_indexes {
-                let is_filled = index.filling.is_none();
-                let status = if is_filled { status } else { TableStatus::Creating };
-                list.object(|description| self.write_global_index(description, index, status));
-            }
-            for index in &self.gone {
-                let status = TableStatus::Deleting;
-                list.object(|description| self.write_global_index(description, index, status));
-            }
-        });
+        }
     }
 
-    fn write_global_index(
-        &self,
-        description: &mut JsonWriter,
-        index: &GlobalIndex,
-        status: TableStatus,
-    ) {
-        let held = self.statistics.global_indexes.get(&index.id);
-        let (entries, bytes) = held.copied().unwrap_or_default();
-        description.member("IndexName").text(&index.name);
-        description.member("KeySchema").array(|list| write_key_schema(list, &index.key_schema));
-        write_projection(description.member("Projection"), &index.projection);
-        description.member("IndexStatus").text(status.name());
+    fn write_index_status(&self, description: &mut JsonWriter, index: &GlobalIndex) {
+        description.member("IndexStatus").text(self.index_status(index).name());
         if index.filling.is_some() {
             // Before that partitions are made for it.
             let has_begun = self.table.status == TableStatus::Active;
             description.member("Backfilling").flag(has_begun);
         }
-        self.write_units(description, index.billing, index.unit_changes);
-        write_caps(description, index.on_demand);
-        write_warmth(description, (index.warmth(), index.warm.is_some()), status);
+    }
+
+    fn write_index_size(&self, description: &mut JsonWriter, index: &GlobalIndex) {
+        let held = self.statistics.global_indexes.get(&index.id);
+        let (entries, bytes) = held.copied().unwrap_or_default();
         description.member("IndexSizeBytes").integer(bytes);
         description.member("ItemCount").integer(entries);
         let arn = format!("{}/index/{}", self.arn, index.name);

@@ -1,15 +1,12 @@
 //! Describe and List of features that cannot be enabled here. They answer as the service does where the feature was never used: tools
 //! that read all settings of a table stop at an error. Global tables of 2017 are such a feature in the service too.
 
-use serde::de::MapAccess;
-use stator_catalog::Catalog;
-use stator_protocol::{AnyList, AnyMap, ApiError, JsonKind, Scope, Shape, parse, read_members};
+use stator_protocol::{AnyList, AnyMap, ApiError, parse};
 
+use crate::Reply;
 use crate::constraint::{Violations, invalid};
-use crate::permission::Resource;
 use crate::shape::shape;
-use crate::table::{ARN_CHARS, loaded};
-use crate::{Reply, ServiceInfo, TableReference};
+use crate::table::ARN_CHARS;
 
 /// An operation on such a feature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -38,6 +35,11 @@ shape! {
         "GlobalTableName" => global_table: String,
         "ReplicationGroup" => group: AnyList,
         "ReplicaUpdates" => updates: Vec<ReplicaUpdate>,
+        "GlobalTableBillingMode" => _mode: String,
+        "GlobalTableProvisionedWriteCapacityUnits" => _units: i64,
+        "GlobalTableProvisionedWriteCapacityAutoScalingSettingsUpdate" => _scaling: AnyMap,
+        "GlobalTableGlobalSecondaryIndexSettingsUpdate" => _indexes: AnyList,
+        "ReplicaSettingsUpdate" => _replicas: AnyList,
         "ExclusiveStartGlobalTableName" => start: String,
         "RegionName" => region: String,
         "BulkOperationArn" => arn: String,

@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::de::MapAccess;
 use stator_expression::Projection;
+use stator_model::vector::Sizing;
 use stator_model::{AttributeMap, ItemSize, Location, SharedItem, TableDescription, TableId};
 use stator_protocol::{
     ApiError, Attributes, JsonKind, JsonWriter, Scope, Shape, parse, read_members,
@@ -113,6 +114,7 @@ impl Input {
             projection: self.projection,
             consistent: self.consistent,
             charge: Charge::new(self.return_capacity, &self.table),
+            sizing: table.sizing(),
             found: None,
         })
     }
@@ -125,6 +127,7 @@ pub struct GetItem {
     pub(crate) projection: Option<Projection>,
     consistent: bool,
     pub(crate) charge: Charge,
+    sizing: Sizing,
     /// What was found, once it was looked for.
     found: Option<Option<SharedItem>>,
 }
@@ -143,7 +146,7 @@ impl GetItem {
     /// The answer. An item that is not there is charged as the smallest.
     pub(crate) fn reply(self) -> Output {
         let item = self.found.flatten();
-        let size = item.as_ref().map_or(ItemSize::default(), |item| item.size());
+        let size = item.as_deref().map_or(ItemSize::default(), |item| self.sizing.of(item));
         let units = CapacityUnits::of_read(size, self.consistent);
         let item = item.map(|item| projected(self.projection.as_ref(), item));
         Output { item, units, charge: self.charge }

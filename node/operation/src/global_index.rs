@@ -58,5 +58,5 @@ pub(crate) fn arms(
         }
         Some((index.name.clone(), units))
     };
-    table.global_indexes.iter().filter_map(arm).collect()
+    table.secondary_indexes().filter_map(arm).collect()
 }

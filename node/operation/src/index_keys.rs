@@ -14,6 +14,7 @@ use stator_model::{
 use stator_protocol::ApiError;
 
 use crate::constraint::invalid;
+use crate::vector_index;
 
 /// A key attribute of an index.
 struct IndexKey<'a> {
@@ -133,6 +134,7 @@ fn check_values<'v>(
     value: impl Fn(&str) -> Option<&'v AttributeValue>,
     refused: Refused,
 ) -> Result<(), ApiError> {
+    vector_index::check_values(table, &value)?;
     let errors = keys(table).filter_map(|key| {
         let error = key.check(value(&key.attribute.name), refused).err()?;
         Some((key.index, error))

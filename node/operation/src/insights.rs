@@ -98,7 +98,7 @@ impl Subject {
     ) -> Result<(&'a TableDescription, bool), ApiError> {
         let table = existing(&self.table, catalog, service)?;
         let Some(name) = &self.index else { return Ok((table, table.key_schema.sort.is_some())) };
-        let index = table.global_indexes.iter().find(|it| it.name == *name);
+        let index = table.secondary_indexes().find(|it| it.name == *name);
         let index = index.ok_or_else(|| ApiError::index_not_found(name, &table.name))?;
         Ok((table, !index.key_schema.sort.is_empty()))
     }

@@ -14,7 +14,7 @@ use crate::transaction::write::TransactWrite;
 use crate::transaction::{transact_get_items, transact_write_items};
 use crate::{
     ItemCommand, ReadCommand, ServiceInfo, TableReference, batch_get_item, batch_write_item,
-    delete_item, get_item, put_item, query, scan, update_item,
+    delete_item, get_item, put_item, query, scan, search_vectors, update_item,
 };
 
 /// A request about items, checked by every rule that needs no table.
@@ -36,6 +36,8 @@ pub enum ItemRequest {
     Query(query::Input),
     /// Scan.
     Scan(scan::Input),
+    /// SearchVectors.
+    SearchVectors(Box<search_vectors::Input>),
     /// TransactWriteItems.
     TransactWriteItems(transact_write_items::Input),
     /// TransactGetItems.
@@ -81,6 +83,7 @@ impl ItemRequest {
         match self {
             Self::Query(input) => Some((input.table(), input.index()?)),
             Self::Scan(input) => Some((input.table(), input.index()?)),
+            Self::SearchVectors(input) => Some((&input.table, &input.index)),
             Self::Statements(request) => request.index(),
             Self::PutItem(_)
             | Self::UpdateItem(_)
@@ -103,6 +106,7 @@ impl ItemRequest {
             Self::DeleteItem(input) => input.precondition.asks_much(),
             Self::Query(input) => input.asks_much(),
             Self::Scan(input) => input.asks_much(),
+            Self::SearchVectors(input) => input.asks_much(),
             Self::Statements(request) => request.asks_much(),
             Self::TransactWriteItems(input) => input.asks_much(),
             Self::TransactGetItems(_)
@@ -151,6 +155,10 @@ impl ItemRequest {
             Self::Scan(input) => {
                 let table = table(input.table())?;
                 ItemWork::Read(ReadCommand::Page(Box::new(input.validate(table)?)))
+            }
+            Self::SearchVectors(input) => {
+                let table = table(&input.table)?;
+                ItemWork::Read(ReadCommand::Search(Box::new(input.validate(table)?)))
             }
             Self::TransactWriteItems(input) => {
                 ItemWork::TransactWrite(Box::new(input.validate(catalog, service)?))

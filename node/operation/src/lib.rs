@@ -65,6 +65,7 @@ mod request;
 pub mod resource_policy;
 pub mod scaling;
 pub mod scan;
+pub mod search_vectors;
 mod settings;
 mod shape;
 pub mod statement;
@@ -80,6 +81,7 @@ pub mod untag_resource;
 pub mod update_item;
 pub mod update_table;
 pub mod update_time_to_live;
+mod vector_index;
 pub mod wire;
 mod write_members;
 mod written;
@@ -186,6 +188,8 @@ pub enum Operation {
     Query,
     /// Scan.
     Scan,
+    /// SearchVectors.
+    SearchVectors,
     /// TransactWriteItems.
     TransactWriteItems,
     /// TransactGetItems.
@@ -305,10 +309,10 @@ mod tests {
 
     #[test]
     fn an_operation_that_is_not_built_is_named_and_one_that_never_was_is_unknown() {
-        let error = named("DynamoDB_20120810.CreateGlobalTable").unwrap_err();
+        let error = named("DynamoDB_20120810.StartBulkPutItems").unwrap_err();
         assert_eq!(
             error.message(),
-            Some("Operation CreateGlobalTable is not supported by this server yet")
+            Some("Operation StartBulkPutItems is not supported by this server yet")
         );
         for unknown in [
             "DynamoDB_20120810.putItem",

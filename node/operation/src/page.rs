@@ -13,6 +13,7 @@ mod subject;
 use std::fmt;
 
 use bytes::Bytes;
+use stator_model::vector::Sizing;
 use stator_model::{AttributeMap, ItemSize, KeyRange, Location, SharedItem};
 use stator_protocol::JsonWriter;
 
@@ -61,6 +62,8 @@ pub struct Page {
     count: u64,
     scanned: u64,
     bytes: usize,
+    /// The same as it counts in units.
+    charged: usize,
     /// Bytes that the filter looked at, see [`LOOKED_AT`].
     looked_at: usize,
     /// What was taken for items behind entries.
@@ -121,6 +124,7 @@ impl Page {
             count: 0,
             scanned: 0,
             bytes: 0,
+            charged: 0,
             looked_at: 0,
             behind: CapacityUnits::default(),
             last: None,
@@ -150,10 +154,13 @@ impl Page {
     /// Takes in what was found of `range`, which begins where the page is.
     pub(crate) fn found(&mut self, range: &KeyRange, found: Rows) {
         let Some(left) = self.left.take() else { return };
+        let sizing =
+            if self.subject.is_index() { Sizing::default() } else { self.subject.table().sizing() };
         for row in found.rows {
             self.room.take(&row);
             self.scanned += 1;
             self.bytes += row.item.size().0 as usize;
+            self.charged += sizing.of(&*row.item).0 as usize;
             if let Some(item) = &row.behind {
                 self.behind += CapacityUnits::of_read(item.size(), self.consistent);
             }
@@ -172,14 +179,15 @@ impl Page {
     /// Goes on to the next range, if there is one.
     fn next_range(&mut self) -> Option<KeyRange> {
         self.asked = self.later.pop()?;
-        self.earlier = (self.bytes, self.units());
+        self.earlier = (self.charged, self.units());
         Some(self.asked.clone())
     }
 
     /// The units of all ranges so far.
     fn units(&self) -> CapacityUnits {
         let (bytes, mut units) = self.earlier;
-        units += CapacityUnits::of_read(ItemSize::from_bytes(self.bytes - bytes), self.consistent);
+        units +=
+            CapacityUnits::of_read(ItemSize::from_bytes(self.charged - bytes), self.consistent);
         units
     }
 

@@ -177,9 +177,14 @@ pub fn any_use(
         ("dynamodb:BatchWriteItem", Kind::Write),
     ];
     let local = table.local_indexes.iter().map(|index| &index.name);
-    let indexes = local.chain(table.global_indexes.iter().map(|index| &index.name));
+    let indexes = local.chain(table.secondary_indexes().map(|index| &index.name));
+    let search = ("dynamodb:SearchVectors", Kind::Read);
+    let searches =
+        table.vector_indexes().map(|(it, _)| (search, Resource::Index(&table.name, &it.name)));
     let on_table = actions.into_iter().map(|action| (action, Resource::Table(&table.name)));
-    let mut all = on_table.chain(indexes.map(|index| (query, Resource::Index(&table.name, index))));
+    let mut all = on_table
+        .chain(searches)
+        .chain(indexes.map(|index| (query, Resource::Index(&table.name, index))));
     all.any(|(action, resource)| {
         may(&Demand::without_request(action, resource, Some(table), service))
     })

@@ -181,9 +181,10 @@ impl PutItem {
 
     /// Replaces whatever is there; returns it if that was asked for. Charged for the larger of both.
     pub(crate) fn evaluate(&self, current: Option<SharedItem>) -> Evaluation {
-        let before = current.as_ref().map_or(ItemSize::default(), |item| item.size());
+        let sizing = self.table.sizing();
+        let before = current.as_deref().map_or(ItemSize::default(), |item| sizing.of(item));
         let write = ItemWrite::Put(Arc::new(self.item.clone()));
-        let units = CapacityUnits::of_write(before, self.item.size());
+        let units = CapacityUnits::of_write(before, sizing.of(&self.item));
         let old = current.filter(|_| self.return_old);
         Evaluation::new(Some(write), Ok(Written::new(old, units, self.charge.clone())))
     }

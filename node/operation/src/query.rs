@@ -142,6 +142,9 @@ impl Input {
     /// # Errors
     /// ValidationException.
     pub fn validate(self, table: &Arc<TableDescription>) -> Result<Page, ApiError> {
+        if table.vector_indexes().any(|(index, _)| Some(&*index.name) == self.index()) {
+            return Err(ApiError::validation("Query operation not supported on this index type."));
+        }
         let subject = Subject::new(table, self.asked.index.as_deref())?;
         subject.check_consistent(self.asked.consistent)?;
         self.shown.check_paths(table)?;

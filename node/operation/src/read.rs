@@ -17,6 +17,7 @@ use crate::batch_get_item::BatchGetItem;
 use crate::capacity::CapacityUnits;
 use crate::get_item::GetItem;
 use crate::page::Page;
+use crate::search_vectors::{Hits, SearchVectors, VectorQuery};
 use crate::streams::{DescribeStream, GetRecords, GetShardIterator};
 use crate::transaction::Admission;
 
@@ -29,6 +30,8 @@ pub enum ReadCommand {
     BatchGetItem(BatchGetItem),
     /// Query or Scan.
     Page(Box<Page>),
+    /// SearchVectors.
+    Search(Box<SearchVectors>),
     /// DescribeStream.
     DescribeStream(Box<DescribeStream>),
     /// GetShardIterator.
@@ -57,6 +60,8 @@ pub enum Place {
     Versioned(Location, Wanted),
     /// The items of a range. A partition answers for what of the range it holds.
     Range(Walk),
+    /// The nearest entries in a range of a vector index, likewise.
+    Near(KeyRange, Arc<VectorQuery>),
     /// The shards that this partition wrote.
     Shards(PartitionId),
     /// Records of such a shard.
@@ -225,6 +230,8 @@ pub enum PartContent {
     Versioned(Versioned),
     /// The items of the range.
     Rows(Rows),
+    /// The nearest entries.
+    Hits(Box<Hits>),
     /// The shards.
     Shards(Shards),
     /// The records; `None` if there is no such shard, or not any more.
@@ -307,7 +314,7 @@ impl Part {
             Place::Item(location) | Place::Versioned(location, _) => {
                 catalog.locate(self.table, location)
             }
-            Place::Range(Walk { range, order: Order::Ascending, .. }) => {
+            Place::Range(Walk { range, order: Order::Ascending, .. }) | Place::Near(range, _) => {
                 catalog.locate(self.table, &Location::from_bytes(range.start.clone()))
             }
             Place::Range(Walk { range, order: Order::Descending, .. }) => {
@@ -319,14 +326,17 @@ impl Part {
         }
     }
 
-    /// Where it gets units of its table, if it takes any. Streams take none, and a transaction pays once for each item.
+    /// Where it gets units of its table, if it takes any. Streams and searches take none, and a transaction pays once for each item.
     pub fn admission(&self) -> Option<Admission> {
         match self.place {
             Place::Item(_) | Place::Range(_) => {
                 (self.table != TableId::TRANSACTIONS).then_some(Admission::AtReplica)
             }
             Place::Versioned(_, Wanted::Version { charged }) => charged,
-            Place::Versioned(_, Wanted::Item(_)) | Place::Shards(_) | Place::Changes(_) => None,
+            Place::Versioned(_, Wanted::Item(_))
+            | Place::Near(..)
+            | Place::Shards(_)
+            | Place::Changes(_) => None,
         }
     }
 
@@ -347,7 +357,9 @@ impl Part {
                 rows.iter().flat_map(|row| &row.behind).for_each(|item| units += of(item.size()));
                 units
             }
-            PartContent::Shards(_) | PartContent::Changes(_) => CapacityUnits::default(),
+            PartContent::Hits(_) | PartContent::Shards(_) | PartContent::Changes(_) => {
+                CapacityUnits::default()
+            }
         }
     }
 
@@ -359,6 +371,7 @@ impl Part {
             | Place::Versioned(..)
             | Place::Shards(_)
             | Place::Changes(_)) => whole,
+            Place::Near(range, query) => Place::Near(range.intersect(partition), query),
             Place::Range(walk) => {
                 Place::Range(Walk { range: walk.range.intersect(partition), ..walk })
             }
@@ -374,6 +387,7 @@ impl ReadCommand {
             Self::GetItem(get) => get.part(),
             Self::BatchGetItem(batch) => batch.part(),
             Self::Page(page) => page.part(),
+            Self::Search(search) => search.part(),
             Self::DescribeStream(describe) => describe.part(),
             Self::GetShardIterator(get) => get.part(),
             Self::GetRecords(get) => get.part(),
@@ -385,6 +399,9 @@ impl ReadCommand {
         match (self, found, &part.place) {
             (Self::GetItem(get), PartContent::Item(item), _) => get.found(item),
             (Self::BatchGetItem(batch), PartContent::Item(item), _) => batch.found(item),
+            (Self::Search(search), PartContent::Hits(hits), Place::Near(range, _)) => {
+                search.found(range, *hits)
+            }
             (Self::Page(page), PartContent::Rows(rows), Place::Range(walk)) => {
                 page.found(&walk.range, rows);
             }
@@ -402,6 +419,7 @@ impl ReadCommand {
                 Self::GetItem(_)
                 | Self::BatchGetItem(_)
                 | Self::Page(_)
+                | Self::Search(_)
                 | Self::DescribeStream(_)
                 | Self::GetShardIterator(_)
                 | Self::GetRecords(_),
@@ -412,10 +430,11 @@ impl ReadCommand {
     }
 
     /// Bytes of what was found so far, for answers of several parts.
-    pub const fn held(&self) -> usize {
+    pub fn held(&self) -> usize {
         match self {
             Self::BatchGetItem(batch) => batch.held(),
             Self::Page(page) => page.held(),
+            Self::Search(search) => search.held(),
             Self::GetItem(_)
             | Self::DescribeStream(_)
             | Self::GetShardIterator(_)
@@ -432,6 +451,7 @@ impl ReadCommand {
             Self::GetItem(get) => Reply::GetItem(get.reply()),
             Self::BatchGetItem(batch) => Reply::BatchGetItem(batch.reply()),
             Self::Page(page) => Reply::Page(page.finish()),
+            Self::Search(search) => search.reply()?,
             Self::DescribeStream(describe) => Reply::DescribeStream(describe.reply()),
             Self::GetShardIterator(get) => Reply::GetShardIterator(get.reply()?),
             Self::GetRecords(get) => Reply::GetRecords(get.reply()?),
@@ -454,6 +474,7 @@ impl ReadCommand {
             Self::GetItem(_)
             | Self::BatchGetItem(_)
             | Self::Page(_)
+            | Self::Search(_)
             | Self::DescribeStream(_)
             | Self::GetShardIterator(_)
             | Self::GetRecords(_) => Err(error),

@@ -8,7 +8,7 @@ use crate::constraint::invalid;
 use crate::create_table::{self, faults};
 use crate::moment::LongForm;
 use crate::update_table::indexes::one_at_a_time;
-use crate::{TableReference, billing, overrides, settings, tags};
+use crate::{TableReference, billing, overrides, settings, tags, vector_index};
 
 /// The error of a refusal, for all operations on tables alike where they do not differ.
 pub(crate) fn error(refusal: &Refusal) -> ApiError {
@@ -150,6 +150,7 @@ fn of_index(refusal: &IndexRefusal) -> ApiError {
         IndexRefusal::WarmLowered { name, read } => {
             billing::warm_lowered(&format!("index {name}"), *read)
         }
+        IndexRefusal::Vector(conflict) => vector_index::conflict(conflict),
         IndexRefusal::UnderWay => one_at_a_time(),
         IndexRefusal::TooMany => ApiError::limit_exceeded(format!(
             "Subscriber limit exceeded: Number of global secondary indexes exceeds per-table limit of {}",

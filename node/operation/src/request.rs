@@ -17,8 +17,8 @@ use crate::{
     Alteration, BackupChange, BackupLook, ItemRequest, Look, Operation, StreamRequest, Written,
     batch_get_item, batch_write_item, create_table, delete_item, delete_table, describe_endpoints,
     describe_limits, describe_table, describe_time_to_live, disabled, get_item, get_resources,
-    list_tables, list_tags_of_resource, put_item, query, scaling, scan, tag_resource, transfer,
-    untag_resource, update_item, update_table, update_time_to_live,
+    list_tables, list_tags_of_resource, put_item, query, scaling, scan, search_vectors,
+    tag_resource, transfer, untag_resource, update_item, update_table, update_time_to_live,
 };
 
 /// What a body asked for, checked by every rule that needs no table.
@@ -163,6 +163,9 @@ impl Request {
             }
             Operation::Query => Self::Items(ItemRequest::Query(query::Input::parse(body)?)),
             Operation::Scan => Self::Items(ItemRequest::Scan(scan::Input::parse(body)?)),
+            Operation::SearchVectors => {
+                Self::Items(ItemRequest::SearchVectors(search_vectors::Input::parse(body)?.into()))
+            }
             Operation::TransactWriteItems => Self::Items(ItemRequest::TransactWriteItems(
                 transact_write_items::Input::parse(body)?,
             )),
@@ -262,6 +265,7 @@ impl Request {
                 ItemRequest::TransactGetItems(_)
                 | ItemRequest::BatchGetItem(_)
                 | ItemRequest::Query(_)
+                | ItemRequest::SearchVectors(_)
                 | ItemRequest::Scan(_),
             )
             | Self::Stream(StreamRequest::GetRecords(_)) => true,

@@ -57,7 +57,7 @@ pub(crate) fn parse(operation: TransferOperation, body: &[u8]) -> Result<Request
     let look = |describe| Request::Look(Look::Transfer(describe));
     match operation {
         TransferOperation::ExportTableToPointInTime => {
-            export_table::Input::parse(body).map(Start::Export).map(start)
+            export_table::Input::parse(body).map(Box::new).map(Start::Export).map(start)
         }
         TransferOperation::ImportTable => {
             import_table::Input::parse(body).map(Box::new).map(Start::Import).map(start)
@@ -73,7 +73,7 @@ pub(crate) fn parse(operation: TransferOperation, body: &[u8]) -> Result<Request
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Start {
     /// ExportTableToPointInTime.
-    Export(export_table::Input),
+    Export(Box<export_table::Input>),
     /// ImportTable.
     Import(Box<import_table::Input>),
 }

@@ -31,4 +31,4 @@ const TAGGING: &[&str] = &[
     "UntagResources",
 ];
 
-const DYNAMODB: &[&str] = &["CancelBulkOperation", "SearchVectors", "StartBulkPutItems"];
+const DYNAMODB: &[&str] = &["CancelBulkOperation", "StartBulkPutItems"];

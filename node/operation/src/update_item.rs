@@ -233,7 +233,8 @@ impl UpdateItem {
     }
 
     fn evaluation(&self, current: Option<SharedItem>, updated: Updated<'_>) -> Evaluation {
-        let size = |item: Option<&Item>| item.map_or(ItemSize::default(), Item::size);
+        let size =
+            |item: Option<&Item>| item.map_or(ItemSize::default(), |it| self.table.sizing().of(it));
         let units = CapacityUnits::of_write(size(updated.before()), size(updated.after()));
         let touched = match self.return_values {
             ReturnValues::UpdatedOld => updated.updated_old(),

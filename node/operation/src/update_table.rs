@@ -8,8 +8,9 @@
 pub(crate) mod indexes;
 mod members;
 mod replicas;
+mod vectors;
 
-use stator_catalog::{Command, Refusal};
+use stator_catalog::{Catalog, Command, Refusal};
 use stator_model::definition::{BillingMode, StreamDraft};
 use stator_model::{
     Billing, BillingUpdate, IndexUpdate, OnDemandUpdate, StreamUpdate, TableUpdate, WarmUpdate,
@@ -29,6 +30,8 @@ pub struct Input {
     table: TableReference,
     update: TableUpdate,
     replicas: Option<Vec<ReplicaUpdate>>,
+    /// Whether the index that is made or deleted is a vector index.
+    is_of_vectors: bool,
 }
 
 impl Input {
@@ -53,6 +56,7 @@ impl Input {
         let replicas = replicas.map(|all| replicas::asked(&mut violations, all));
         it.check_refused(&mut violations);
         let indexes = indexes::asked(&mut violations, it.index_updates.take().unwrap_or_default());
+        let vectors = vectors::asked(&mut violations, it.vector_updates.take().unwrap_or_default());
         violations.finish()?;
 
         none_refused("UpdateTable", &refused)?;
@@ -63,7 +67,7 @@ impl Input {
         let mut settings = settings.update()?;
         let on_demand = it.on_demand_throughput.map(|caps| caps.update()).transpose()?;
         settings.on_demand = on_demand.unwrap_or_default();
-        let update = TableUpdate {
+        let mut update = TableUpdate {
             policy: None,
             insights: None,
             billing: billing_update(mode, units.flatten())?,
@@ -73,6 +77,8 @@ impl Input {
             time_to_live: None,
             settings,
         };
+        let is_of_vectors = !vectors.is_empty();
+        update.indexes.extend(vectors::update(vectors, definitions, &update.indexes)?);
         let protection = it.disassociation_protection.map(|it| vec![ReplicaUpdate::Protect(it)]);
         if protection.is_some() && (replicas.is_some() || !update.is_empty()) {
             return Err(invalid(
@@ -89,7 +95,7 @@ impl Input {
                 ));
             }
         }
-        Ok(Self { table, update, replicas })
+        Ok(Self { table, update, replicas, is_of_vectors })
     }
 
     /// What becomes of replicas. That takes more than a command of the catalog, and nothing else changes then.
@@ -105,9 +111,21 @@ impl Input {
     /// Makes this a command of the catalog.
     ///
     /// # Errors
-    /// For the ARN of a table elsewhere.
-    pub fn validate(&self, service: &ServiceInfo) -> Result<Command, ApiError> {
+    /// For the ARN of a table elsewhere, and for an index of the other kind.
+    pub fn validate(&self, catalog: &Catalog, service: &ServiceInfo) -> Result<Command, ApiError> {
         let name = self.table.local_name(service)?;
+        for index in catalog.table_by_name(name).iter().flat_map(|it| &it.global_indexes) {
+            let is_mistaken = |update: &IndexUpdate| match update {
+                IndexUpdate::Create(_) => false,
+                IndexUpdate::Delete { name } => {
+                    *name == index.name && index.vector.is_some() != self.is_of_vectors
+                }
+                IndexUpdate::Bill { name, .. } => *name == index.name && index.vector.is_some(),
+            };
+            if self.update.indexes.iter().any(is_mistaken) {
+                return Err(ApiError::index_not_found(&index.name, name));
+            }
+        }
         let encryption = self.update.settings.encryption.as_ref();
         service.keys.allow(encryption)?;
         Ok(Command::update_table(name, self.update.clone()))

@@ -25,6 +25,7 @@ mod found;
 mod merge;
 mod part;
 mod refusal;
+mod search;
 mod transaction;
 
 use std::time::Duration;

@@ -28,6 +28,7 @@ use crate::digest::{self, Digest};
 use crate::entry::{IndexCount, Split, WriteSet};
 use crate::handle::ReplicaHandle;
 use crate::machine::{Deferred, Fate};
+use crate::vectors;
 
 pub use self::gathered::Gathered;
 use self::intents::{Inherited, IntentChange};
@@ -197,14 +198,22 @@ pub struct Applier {
 #[derive(Default)]
 struct Staged {
     batch: Batch,
-    /// One for each task with entries, with the index and, if it brought what a leader has to know, the state
-    /// as of the end of that task: a later task of the round may have gone further.
-    moved: Vec<(Arc<ReplicaHandle>, LogIndex, Option<Box<PartitionState>>)>,
+    moved: Vec<Moved>,
     /// For each task that changes intents.
     intents: Vec<(Arc<ReplicaHandle>, Vec<IntentChange>)>,
     settled: Vec<(Deferred, Fate)>,
     /// Splits, and replicas that are closed.
     others: Vec<Applied>,
+}
+
+/// A replica at the end of a task with entries. A later task of the round may have gone further.
+struct Moved {
+    handle: Arc<ReplicaHandle>,
+    index: LogIndex,
+    /// If the task brought what a leader has to know.
+    state: Option<Box<PartitionState>>,
+    /// The entries of a vector index that it has changed.
+    vectors: Option<Vec<vectors::Key>>,
 }
 
 impl Applier {
@@ -264,7 +273,8 @@ impl Applier {
             self.inherited.show(&handle, changes);
         }
         let mut done = Vec::with_capacity(staged.moved.len() + staged.others.len());
-        for (handle, index, changed) in staged.moved {
+        staged.moved.iter_mut().for_each(|it| it.handle.vectors.applied(it.vectors.take()));
+        for Moved { handle, index, state: changed, .. } in staged.moved {
             let partition = handle.partition();
             let Some(state) = self.states.get(&(partition, handle.tablet())) else { continue };
             handle.set_statistics(state);
@@ -311,6 +321,7 @@ impl Applier {
         let partition = handle.partition();
         let Some(state) = self.states.get_mut(&(partition, handle.tablet())) else { return Ok(()) };
         let (mut has_other_state, mut changes) = (false, Vec::new());
+        let vectors = handle.vectors.keys(entries.iter().filter_map(CommittedEntry::writes));
         for entry in entries {
             if entry.index != state.applied.next() {
                 return Err(Error::OutOfOrder {
@@ -367,7 +378,7 @@ impl Applier {
         if !changes.is_empty() {
             staged.intents.push((Arc::clone(&handle), changes));
         }
-        staged.moved.push((handle, index, state));
+        staged.moved.push(Moved { handle, index, state, vectors });
         Ok(())
     }
 }

@@ -24,6 +24,7 @@ use crate::digest::Digest;
 use crate::intents::Intents;
 use crate::lag::IndexStatus;
 use crate::read_index::ReadIndexes;
+use crate::vectors::Vectors;
 use crate::watches::Watches;
 
 /// A replica as readers see it.
@@ -74,6 +75,7 @@ pub struct ReplicaHandle {
     digest: Mutex<Option<Arc<Digest>>>,
     meter: Meter,
     watches: Watches,
+    pub(crate) vectors: Vectors,
 }
 
 /// The lease of a single voter.
@@ -139,6 +141,7 @@ impl ReplicaHandle {
             digest: Mutex::new(None),
             meter: Meter::default(),
             watches: Watches::default(),
+            vectors: Vectors::default(),
         }
     }
 
@@ -213,6 +216,7 @@ impl ReplicaHandle {
         let is_own = match place {
             Place::Item(location) | Place::Versioned(location, _) => self.contains(location),
             Place::Range(walk) => self.range().covers(&walk.range),
+            Place::Near(range, _) => self.range().covers(range),
             Place::Shards(_) | Place::Changes(_) => true,
         };
         is_own || planted!(ReadBeyondRange)
@@ -236,6 +240,11 @@ impl ReplicaHandle {
     /// Items here and their bytes by the service's rule, as of what is applied.
     pub fn statistics(&self) -> (u64, u64) {
         (self.items.load(Ordering::Relaxed), self.bytes.load(Ordering::Relaxed))
+    }
+
+    /// Its items. After a split they are an estimate.
+    pub fn items(&self) -> u64 {
+        self.items.load(Ordering::Relaxed).cast_signed().max(0).cast_unsigned()
     }
 
     /// Bytes of its items. After a split they are an estimate.

@@ -95,7 +95,7 @@ impl Intents {
                 start: walk.range.start.slice(..walk.range.start.len().min(size_of::<u64>())),
                 end: walk.range.end.as_ref().and_then(|end| KeyRange::of_hash(end).end),
             },
-            Place::Shards(_) | Place::Changes(_) => return Vec::new(),
+            Place::Near(..) | Place::Shards(_) | Place::Changes(_) => return Vec::new(),
         };
         let inside = self.from(&range.start).take_while(|(location, _)| range.contains(location));
         inside.filter(|(_, intent)| intent.writes()).collect()

@@ -49,6 +49,7 @@ mod tail;
 pub mod tombstones;
 pub mod trigger;
 mod trim;
+pub mod vectors;
 pub mod watches;
 
 pub use apply::{

@@ -16,6 +16,7 @@ use stator_store::{Engine, Entries, Error, ReadView, StoredItem, Value, collecti
 
 use crate::changes::{read_changes, read_shards};
 use crate::tombstones;
+use crate::vectors::search;
 use crate::{Prefetched, ReplicaHandle};
 
 /// Entries of local indexes that are looked at in one go. All indexes of a table lie beside each other, so
@@ -42,6 +43,9 @@ pub fn read(
             read_versioned(engine, handle, location, *wanted).map(PartContent::Versioned)
         }
         Place::Range(walk) => read_range(engine, handle, walk).map(PartContent::Rows),
+        Place::Near(range, query) => {
+            search(engine, handle, range, query).map(|hits| PartContent::Hits(hits.into()))
+        }
         Place::Shards(_) => read_shards(engine, handle).map(PartContent::Shards),
         Place::Changes(walk) => read_changes(engine, handle, walk).map(PartContent::Changes),
     }

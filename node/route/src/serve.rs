@@ -169,6 +169,11 @@ impl ServedRead {
         {
             rows.unseen = unseen(all, seen, rows.unseen.take());
         }
+        if let (PartContent::Hits(hits), Place::Near(all, _), Place::Near(seen, _)) =
+            (&mut found, &self.part.place, &part.place)
+        {
+            hits.unseen = hits.unseen.take().or_else(|| seen.end.clone().filter(|_| seen != all));
+        }
         self.outcome = Some(Outcome::Found(found));
     }
 

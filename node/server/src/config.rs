@@ -55,6 +55,7 @@ pub use check::Problem;
 pub use encryption::Encryption;
 pub use global_indexes::GlobalIndexes;
 pub use intervals::Intervals;
+pub(crate) use memory::DEFAULT_VECTOR_BYTES;
 pub use memory::Memory;
 pub use repair::Repair;
 pub use streams::Streams;

@@ -87,6 +87,7 @@ const SETTINGS: Settings = Settings {
     looked_at_once: 2_000,
     many_records: 1_000,
     intervals: Intervals::SERVER,
+    vector_bytes: crate::config::DEFAULT_VECTOR_BYTES,
     archive: ArchiveSettings::SERVER,
     transactions: TransactionSettings::SERVER,
     regions: RegionSettings::SERVER,

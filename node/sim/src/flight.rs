@@ -241,7 +241,11 @@ impl Pace {
             | Listed::AbandonedTransactions
             | Listed::TransactionRows
             | Listed::SidecarWatches => Self::Periodic,
-            Listed::Balance | Listed::Repair | Listed::Scrub | Listed::TableClass => Self::Caring,
+            Listed::Balance
+            | Listed::Repair
+            | Listed::Scrub
+            | Listed::TableClass
+            | Listed::Vectors => Self::Caring,
             Listed::Ship(..) | Listed::Members(_) | Listed::Tombstones => Self::Linked,
         }
     }

@@ -32,6 +32,7 @@ const SETTINGS: Settings = Settings {
     // As long as there is anything to do, there may be more.
     many_records: 1,
     intervals: Intervals::SERVER,
+    vector_bytes: 1 << 20,
     archive: ArchiveSettings::SERVER,
     transactions: TransactionSettings::SERVER,
     regions: RegionSettings::SERVER,

@@ -76,6 +76,9 @@ pub struct TableObjectStatus {
     /// Its global secondary indexes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub global_secondary_indexes: Vec<IndexStatus>,
+    /// Its vector indexes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub vector_indexes: Vec<IndexStatus>,
     /// To which seconds it can be restored, with point-in-time recovery.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub continuous_backups: Option<RecoveryStatus>,
@@ -219,9 +222,25 @@ pub(super) const RULES: &[Rule] = &[
                self.spec.keySchema.exists(k, k.attributeName == d.attributeName) || \
                (has(self.spec.localSecondaryIndexes) && self.spec.localSecondaryIndexes.exists(i, \
                i.keySchema.exists(k, k.attributeName == d.attributeName))) || \
+               (has(self.spec.vectorIndexes) && self.spec.vectorIndexes.exists(i, has(i.searchSchema) && \
+               i.searchSchema.exists(k, k.attributeName == d.attributeName))) || \
                (has(self.spec.globalSecondaryIndexes) && self.spec.globalSecondaryIndexes.exists(i, \
                i.keySchema.exists(k, k.attributeName == d.attributeName))))",
         message: "define only attributes of keys: the others need no definition",
+    },
+    Rule {
+        field: ".spec.vectorIndexes",
+        rule: "!has(self.spec.vectorIndexes) || self.spec.vectorIndexes.size() == 0 || \
+               (has(self.spec.billingMode) && self.spec.billingMode == 'PAY_PER_REQUEST')",
+        message: "vector indexes require billingMode PAY_PER_REQUEST",
+    },
+    Rule {
+        field: ".spec.vectorIndexes",
+        rule: "!has(self.spec.vectorIndexes) || self.spec.vectorIndexes.all(i, \
+               !self.spec.attributeDefinitions.exists(d, d.attributeName == i.vectorAttribute.attributeName) && \
+               (!has(i.searchSchema) || i.searchSchema.all(k, \
+               self.spec.attributeDefinitions.exists(d, d.attributeName == k.attributeName))))",
+        message: "define each attribute of a search schema in attributeDefinitions, and not that of the vector",
     },
     Rule {
         field: ".spec.localSecondaryIndexes",

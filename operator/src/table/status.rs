@@ -45,5 +45,8 @@ pub(super) fn describe(there: &api::Table, object: &Table, status: &mut TableObj
         count: number(there.partitions),
         without_leader: number(there.without_leader),
     });
-    status.global_secondary_indexes = there.indexes.iter().map(index).collect();
+    let of_kind = |is_vector| {
+        there.indexes.iter().filter(|it| it.is_vector == is_vector).map(index).collect()
+    };
+    (status.global_secondary_indexes, status.vector_indexes) = (of_kind(false), of_kind(true));
 }

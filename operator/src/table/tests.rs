@@ -102,7 +102,8 @@ fn a_table_is_ready_once_all_its_partitions_and_indexes_serve() {
     let reason = |table: &api::Table| progress(&object(json!({})), table).reason;
     let mut table = own();
     assert_eq!(reason(&table), Reason::TableActive);
-    table.indexes = vec![api::Index { name: "by-day".to_owned(), partitions_left: 1 }];
+    table.indexes =
+        vec![api::Index { name: "by-day".to_owned(), partitions_left: 1, is_vector: false }];
     assert_eq!(reason(&table), Reason::TableChanging);
     table.without_leader = 1;
     assert_eq!(reason(&table), Reason::PartitionsWithoutLeader);

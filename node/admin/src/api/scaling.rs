@@ -117,7 +117,7 @@ impl Scaled {
                 may_decrease: changes.next_decrease(now) <= now,
             })
         };
-        let indexes = table.global_indexes.iter().map(|index| Some(&*index.name));
+        let indexes = table.secondary_indexes().map(|index| Some(&*index.name));
         let all = std::iter::once(None).chain(indexes);
         all.filter(|index| targets.scales(*index)).filter_map(scaled).collect()
     }

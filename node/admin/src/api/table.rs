@@ -75,6 +75,9 @@ pub struct Index {
     pub name: String,
     /// Partitions of the table whose items it may lack. It can be read when there are none.
     pub partitions_left: usize,
+    /// Whether it is a vector index.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_vector: bool,
 }
 
 /// Where a table is in its life.

@@ -145,7 +145,7 @@ fn tables_are_this_json() {
     let [object, api, retained] =
         [(r#"{"object":"shop/orders"}"#, "2"), (r#""api""#, "null"), (r#""retained""#, "null")]
             .map(|(owner, count)| one(owner, count));
-    let index = Index { name: "by-day".to_owned(), partitions_left: 2 };
+    let index = Index { name: "by-day".to_owned(), partitions_left: 2, is_vector: false };
     is(&index, r#"{"name":"by-day","partitionsLeft":2}"#);
     let json = format!(r#"{{"tables":[{object},{api},{retained}],"more":true}}"#);
     is(&Tables { tables, more: true }, &json);

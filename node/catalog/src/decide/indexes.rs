@@ -5,13 +5,16 @@
 //! Delete ──► nothing feeds it any more, and its partitions go
 //! ```
 
+use std::num::NonZeroU32;
+
+use stator_model::vector::{VectorConflict, check_together};
 use stator_model::{
-    Billing, DescriptionVersion, Filling, GlobalIndex, IndexUpdate, KeyAttribute, KeyAttributes,
-    OnDemandCaps, OnDemandUpdate, PartitionId, Projection, TableDescription, TableId, UnixMillis,
-    WarmUpdate, limits, planted,
+    Billing, DescriptionVersion, Filling, GlobalIndex, IndexUpdate, KeyAttribute, OnDemandCaps,
+    OnDemandUpdate, PartitionId, TableDescription, TableId, UnixMillis, WarmUpdate, limits,
+    planted,
 };
 
-use crate::IndexRefusal;
+use crate::{FeatureLevel, IndexRefusal};
 
 /// Ids of indexes that came with one version of their table.
 const IDS: u64 = 32;
@@ -53,6 +56,8 @@ pub(super) fn update(
                 let index = create(table, index, partitions)?;
                 table.global_indexes.push(index.clone());
                 made = Some(index);
+                let defined = || table.key_schema.attributes().chain(table.index_keys());
+                check_together(&table.global_indexes, |name| defined().any(|it| it.name == name))?;
             }
             IndexUpdate::Delete { name } => {
                 if table.local_indexes.iter().any(|index| index.name == *name) {
@@ -93,6 +98,16 @@ pub(super) fn update(
     Ok(made)
 }
 
+/// With how many partitions an index begins, if others begin with these. Each search of a vector index without a key asks all of them.
+pub(super) fn first_partitions(index: &GlobalIndex, usual: NonZeroU32) -> NonZeroU32 {
+    if index.key_schema.partition.is_empty() { NonZeroU32::MIN } else { usual }
+}
+
+/// From which level on a cluster may have an index.
+pub(super) const fn level_of(index: &GlobalIndex) -> FeatureLevel {
+    if index.vector.is_some() { FeatureLevel::VECTOR_INDEXES } else { FeatureLevel::GLOBAL_INDEXES }
+}
+
 /// Notes in each index whether its units have gone up or down.
 pub(super) fn note_unit_changes(
     before: &TableDescription,
@@ -112,6 +127,9 @@ fn bill(table: &mut TableDescription) -> Result<(), IndexRefusal> {
     for index in &mut table.global_indexes {
         match table.billing {
             Billing::PayPerRequest => index.bill(Billing::PayPerRequest),
+            Billing::Provisioned { .. } if index.vector.is_some() => {
+                return Err(VectorConflict::Switched.into());
+            }
             Billing::Provisioned { .. } if is_asked(index) => {
                 index.on_demand = OnDemandCaps::default();
             }
@@ -138,13 +156,15 @@ fn create(
     if names.any(|it| it == name) || table.local_indexes.iter().any(|it| it.name == *name) {
         return Err(IndexRefusal::Exists { name: name.clone() });
     }
-    if table.global_indexes.len() >= limits::GLOBAL_INDEXES {
+    if index.vector.is_some() && table.billing != Billing::PayPerRequest {
+        return Err(VectorConflict::Provisioned.into());
+    }
+    if index.vector.is_none() && table.secondary_indexes().count() >= limits::GLOBAL_INDEXES {
         return Err(IndexRefusal::TooMany);
     }
-    let local = table.local_indexes.iter().map(|index| &index.projection);
-    let global = table.global_indexes.iter().map(|index| &index.projection);
-    let all = local.chain(global).chain([&index.projection]);
-    let count = all.map(Projection::included).sum();
+    let local = table.local_indexes.iter().map(|index| index.projection.included());
+    let count =
+        table.global_indexes.iter().chain([index]).map(GlobalIndex::included).chain(local).sum();
     if count > limits::INCLUDED_ATTRIBUTES {
         return Err(IndexRefusal::TooManyIncluded { count });
     }
@@ -158,7 +178,7 @@ fn create(
         (Billing::PayPerRequest, Billing::PayPerRequest)
         | (Billing::Provisioned { .. }, Billing::Provisioned { .. }) => {}
     }
-    check_types(table, &index.key_schema)?;
+    check_types(table, index)?;
     let since = table.version.next();
     let filling = Filling { since, left: partitions.to_vec() };
     Ok(GlobalIndex {
@@ -169,10 +189,10 @@ fn create(
 }
 
 /// An attribute that is a key already stays of the type that it has.
-fn check_types(table: &TableDescription, keys: &KeyAttributes) -> Result<(), IndexRefusal> {
+fn check_types(table: &TableDescription, index: &GlobalIndex) -> Result<(), IndexRefusal> {
     let known: Vec<&KeyAttribute> =
         table.key_schema.attributes().chain(table.index_keys()).collect();
-    keys.attributes().try_for_each(|wanted| {
+    index.defined().try_for_each(|wanted| {
         let other = |it: &&&KeyAttribute| it.name == wanted.name && it.key_type != wanted.key_type;
         known.iter().find(other).map_or(Ok(()), |is| {
             let is = KeyAttribute::clone(is);

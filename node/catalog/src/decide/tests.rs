@@ -559,6 +559,7 @@ fn indexes_begin_with_what_room_their_table_leaves() {
     {
         let mut new = new_table(id, name, partitions);
         let index = |name: &str| stator_model::GlobalIndex {
+            vector: None,
             id: TableId::from_bytes([0; 16]),
             name: name.to_owned(),
             key_schema: (&new.definition.key_schema).into(),

@@ -129,7 +129,7 @@ pub async fn take(env: &impl Environment, feed: Feed) -> Taken {
     }
     // An index in debt takes nothing, and its lag holds up the writes of its table. Filling is free, and so are restores and imports.
     let mut ticket = None;
-    if feed.changes.iter().any(|change| change.at.is_some()) && !is_loaded(env, feed.index) {
+    if feed.changes.iter().any(|change| change.at.is_some()) && !is_free(env, feed.index) {
         let id = (feed.index, Access::Write);
         let Ok(admitted) = throughput::admit(env, &handle, id, Admission::AtReplica).await else {
             return Taken::No(Some(env.id()));
@@ -171,14 +171,15 @@ pub async fn take(env: &impl Environment, feed: Feed) -> Taken {
     }
 }
 
-/// Whether the table of an index is being restored or imported.
-fn is_loaded(env: &impl Environment, index: TableId) -> bool {
+/// Whether an index takes no units: it is a vector index, or its table is being restored or imported.
+fn is_free(env: &impl Environment, index: TableId) -> bool {
     env.view(|view| {
         let table = view.catalog.table(&index).and_then(|it| view.catalog.table(&it.index_of?));
-        matches!(
-            table.and_then(|it| it.loading.as_ref()),
-            Some(Loading::Restore(_) | Loading::Import)
-        )
+        view.catalog.vector_index(index).is_some()
+            || matches!(
+                table.and_then(|it| it.loading.as_ref()),
+                Some(Loading::Restore(_) | Loading::Import)
+            )
     })
 }
 

@@ -32,7 +32,7 @@ pub(crate) fn count_read(handle: &ReplicaHandle, place: &Place, units: CapacityU
     handle.meter().count(Access::Read, units.halves(), || match place {
         Place::Item(location) | Place::Versioned(location, _) => Some(sample(location)),
         Place::Range(walk) => walk.collection().map(|collection| collection.start),
-        Place::Shards(_) | Place::Changes(_) => None,
+        Place::Near(..) | Place::Shards(_) | Place::Changes(_) => None,
     });
 }
 

@@ -247,7 +247,7 @@ fn touched(place: &Place) -> Touched<'_> {
     match place {
         Place::Item(location) | Place::Versioned(location, _) => Touched::Item(location.as_bytes()),
         Place::Range(walk) if walk.collection().is_some() => Touched::Collection(&walk.range.start),
-        Place::Range(_) | Place::Shards(_) | Place::Changes(_) => Touched::Range,
+        Place::Range(_) | Place::Near(..) | Place::Shards(_) | Place::Changes(_) => Touched::Range,
     }
 }
 

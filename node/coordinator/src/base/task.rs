@@ -60,6 +60,8 @@ pub enum Task {
     Trigger(PartitionId, DescriptionVersion),
     /// Compresses or expands the replicas here whose table has another class.
     TableClass,
+    /// Keeps the replicas of vector indexes in memory.
+    Vectors,
 }
 
 /// Where a task runs on a server.
@@ -130,6 +132,7 @@ impl Task {
             | Self::Balance
             | Self::Repair
             | Self::Scrub
+            | Self::Vectors
             | Self::TableClass
             | Self::Tombstones => String::new(),
         }

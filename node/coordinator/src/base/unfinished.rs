@@ -80,7 +80,8 @@ impl Room<'_> {
 pub(crate) const fn expected<T>(step: &ReadStep<T>) -> usize {
     match step {
         ReadStep::Forward {
-            part: Part { place: Place::Range(_) | Place::Changes(_), .. }, ..
+            part: Part { place: Place::Range(_) | Place::Near(..) | Place::Changes(_), .. },
+            ..
         } => PAGE_BYTES,
         ReadStep::Forward { .. } | ReadStep::Read(..) | ReadStep::Wait | ReadStep::Done(_) => 0,
     }

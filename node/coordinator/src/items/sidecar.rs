@@ -119,7 +119,9 @@ fn watch(
     let hash = match place {
         Place::Item(location) => KeyHash::at(location.as_bytes()),
         Place::Range(walk) => KeyHash::at(&walk.collection()?.start),
-        Place::Versioned(..) | Place::Shards(_) | Place::Changes(_) => return None,
+        Place::Versioned(..) | Place::Near(..) | Place::Shards(_) | Place::Changes(_) => {
+            return None;
+        }
     };
     let handle = holder(env, partition, |it| it.covers(place))?;
     let subscriber = env.shared().state::<Subscribers>().reads(id, table, env.now())?;

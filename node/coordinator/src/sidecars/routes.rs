@@ -39,7 +39,7 @@ pub fn routes(
             keys: (&KeyAttributes::from(&index.key_schema(&table.key_schema))).into(),
             partitions: None,
         });
-        let global = table.global_indexes.iter().map(|index| IndexRoutes {
+        let global = table.secondary_indexes().map(|index| IndexRoutes {
             name: index.name.clone(),
             keys: (&index.key_schema).into(),
             partitions: Some(partitions(index.id)),

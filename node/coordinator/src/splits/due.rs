@@ -109,7 +109,8 @@ fn by_heat(
     let border = heat.border(&partition.range, !table.local_indexes.is_empty());
     let is_strict = catalog.throughput() == ThroughputMode::Strict;
     let each = if is_strict { PARTITIONS_A_NODE } else { HOT_PARTITIONS_A_NODE };
-    border.filter(|_| has_fewer(catalog, table, each))
+    // A search would ask both halves, which costs more than the writes gain.
+    border.filter(|_| has_fewer(catalog, table, each) && catalog.vector_index(table.id).is_none())
 }
 
 /// The size above which a partition of this table is split. An index goes by the limit of its table.

@@ -51,6 +51,7 @@ async fn look(here: &impl Environment, parts: Vec<Part>) -> Vec<Result<Versioned
         PartContent::Versioned(found) => Ok(found),
         PartContent::Item(_)
         | PartContent::Rows(_)
+        | PartContent::Hits(_)
         | PartContent::Shards(_)
         | PartContent::Changes(_) => Err(ApiError::internal()),
     };

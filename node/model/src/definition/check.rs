@@ -12,6 +12,7 @@ mod indexes;
 mod keys;
 mod tags;
 mod throughput;
+mod vectors;
 
 /// Faults that are kept of one table.
 const MOST: usize = 10;
@@ -30,6 +31,7 @@ impl TableDraft {
         let key_schema = check.simple_key(Of::Table, &self.key_schema);
         let local_indexes = check.local_indexes();
         let global_indexes = check.global_indexes();
+        let global_indexes = check.with_vector_indexes(global_indexes);
         check.used();
         let warm = billing.and_then(|it| check.warm(Of::Table, it, self.throughput.warm));
         let tags = check.tags();
@@ -73,14 +75,15 @@ impl TableDraft {
         check.finish(())
     }
 
-    /// The first global index, for a table that serves. Whether it fits that table is for the catalog to say.
+    /// Its one global index or vector index, for a table that serves. Whether it fits that table is for the catalog to say.
     ///
     /// # Errors
     /// As [`check`](Self::check).
     pub fn check_new_index(&self) -> Result<GlobalIndex, Vec<Fault>> {
         let mut check = Check::new(self);
         let index = self.global_indexes.iter().flatten().next();
-        match index.and_then(|index| check.global_index(Of::Global(0), index)) {
+        let index = index.and_then(|index| check.global_index(Of::Global(0), index));
+        match index.or_else(|| check.with_vector_indexes(Some(Vec::new()))?.pop()) {
             Some(index) => check.finish(index),
             None => Err(check.faults),
         }

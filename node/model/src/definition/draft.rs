@@ -4,6 +4,7 @@
 use std::collections::HashSet;
 
 use super::Of;
+use crate::vector::Distance;
 use crate::{KeyAttribute, StreamView, TableSettings};
 
 /// A table as a request or a manifest asks for it.
@@ -17,6 +18,8 @@ pub struct TableDraft {
     pub local_indexes: Option<Vec<IndexDraft>>,
     /// `GlobalSecondaryIndexes`.
     pub global_indexes: Option<Vec<GlobalIndexDraft>>,
+    /// `VectorIndexes`.
+    pub vector_indexes: Option<Vec<VectorIndexDraft>>,
     /// `StreamSpecification`.
     pub stream: Option<StreamDraft>,
     /// The attribute that says when items expire, if they do.
@@ -100,6 +103,30 @@ pub struct GlobalIndexDraft {
     pub throughput: ThroughputDraft,
 }
 
+/// `VectorIndex`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct VectorIndexDraft {
+    /// Its name and its projection. It has no key schema.
+    pub index: IndexDraft,
+    /// `VectorAttribute`.
+    pub attribute: String,
+    /// `Dimensions`.
+    pub dimensions: i64,
+    /// `DistanceFunction`.
+    pub distance: Distance,
+    /// `SearchSchema`.
+    pub schema: Vec<SearchElement>,
+}
+
+/// `SearchSchemaElement`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SearchElement {
+    /// The attribute.
+    pub name: String,
+    /// Whether it is the HASH, and no inline filter.
+    pub is_hash: bool,
+}
+
 /// `Projection`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProjectionDraft {
@@ -159,6 +186,7 @@ impl TableDraft {
     pub fn index(&self, of: Of) -> Option<&IndexDraft> {
         match of {
             Of::Table => None,
+            Of::Vector(at) => self.vector_indexes.as_ref()?.get(at).map(|it| &it.index),
             Of::Local(at) => self.local_indexes.as_ref()?.get(at),
             Of::Global(at) => self.global_indexes.as_ref()?.get(at).map(|it| &it.index),
         }
@@ -169,13 +197,14 @@ impl TableDraft {
         self.index(of).map_or(&self.key_schema, |index| &index.key_schema)
     }
 
-    /// All attributes that are keys, of the table first, each once.
+    /// All attributes that are keys or in a search schema, of the table first, each once.
     pub fn keys_used(&self) -> Vec<&str> {
         let local = self.local_indexes.iter().flatten();
         let global = self.global_indexes.iter().flatten().map(|it| &it.index);
         let of_indexes = local.chain(global).flat_map(|index| &index.key_schema);
         let mut seen = HashSet::new();
         let names = self.key_schema.iter().chain(of_indexes).map(|element| element.name.as_str());
-        names.filter(|name| seen.insert(*name)).collect()
+        let searched = self.vector_indexes.iter().flatten().flat_map(|index| &index.schema);
+        names.chain(searched.map(|it| it.name.as_str())).filter(|name| seen.insert(*name)).collect()
     }
 }

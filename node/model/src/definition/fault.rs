@@ -1,6 +1,7 @@
 //! Rules that a [`TableDraft`](super::TableDraft) breaks. Positions count from 0.
 
 use super::KeyRole;
+use crate::vector::VectorConflict;
 
 /// What of a table a fault is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -11,10 +12,12 @@ pub enum Of {
     Local(usize),
     /// The global index at this position.
     Global(usize),
+    /// The vector index at this position.
+    Vector(usize),
 }
 
 /// A rule that is broken.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// A stream is on, and it is not said what it shows.
     StreamWithoutView,
@@ -128,6 +131,12 @@ pub enum Fault {
     /// An attribute is named twice that an index is to hold.
     IncludedTwice(Of),
 
+    /// There is a list of vector indexes without any.
+    NoVectorIndexes,
+    /// The vector index at this position cannot be.
+    Vector(usize, VectorFault),
+    /// The vector indexes do not fit the table.
+    Vectors(VectorConflict),
     /// There are too many tags: so many.
     Tags(usize),
     /// The tag at this position cannot be.
@@ -145,4 +154,19 @@ pub enum TagFault {
     Value,
     /// An earlier tag has the key.
     Twice,
+}
+
+/// A rule of one vector index that is broken.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum VectorFault {
+    /// It has no dimensions, or too many.
+    Dimensions,
+    /// An attribute of its search schema is not defined.
+    NotDefined,
+    /// One is in it twice.
+    Twice,
+    /// Several are the HASH.
+    Hashes,
+    /// Too many are inline filters.
+    Filters,
 }

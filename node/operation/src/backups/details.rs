@@ -4,7 +4,7 @@ use stator_model::{Backup, BackupKind, BackupState, Billing, TableDescription};
 use stator_protocol::JsonWriter;
 
 use crate::description::{write_caps, write_key_schema, write_projection};
-use crate::{ServiceInfo, settings};
+use crate::{ServiceInfo, settings, vector_index};
 
 /// `BackupStatus` of a backup that is gone.
 pub(super) const DELETED: &str = "DELETED";
@@ -105,9 +105,10 @@ fn write_indexes(features: &mut JsonWriter, table: &TableDescription) {
             }
         });
     }
-    if !table.global_indexes.is_empty() {
+    vector_index::write_all(features, &table.global_indexes, |_, _| {});
+    if table.secondary_indexes().next().is_some() {
         features.member("GlobalSecondaryIndexes").array(|list| {
-            for index in &table.global_indexes {
+            for index in table.secondary_indexes() {
                 list.object(|it| {
                     it.member("IndexName").text(&index.name);
                     it.member("KeySchema").array(|list| write_key_schema(list, &index.key_schema));

@@ -6,21 +6,22 @@
 use serde::de::MapAccess;
 use stator_model::definition::{
     BillingMode, GlobalIndexDraft, IndexDraft, KeyElement, KeyRole, ProjectionDraft,
-    ProjectionType, ThroughputDraft,
+    ProjectionType, SearchElement, ThroughputDraft, VectorIndexDraft,
 };
 use stator_model::{
     Billing, Encryption, EncryptionDraft, GlobalIndex, KeyAttributes, OnDemandCaps, Projection,
     TableDefinition, TableDescription, TableDraft, TableSettings,
 };
-use stator_protocol::{AnyList, ApiError, Member};
+use stator_protocol::{ApiError, Member};
 
 use super::invalid_request;
-use crate::ServiceInfo;
 use crate::billing::{OnDemandThroughput, Throughput};
-use crate::constraint::{Violations, none_refused};
+use crate::constraint::Violations;
 use crate::create_table::members::{GlobalIndexMember, IndexMember};
 use crate::create_table::{faults, indexes};
 use crate::settings::{self, EncryptionMember};
+use crate::vector_index::VectorIndexMember;
+use crate::{ServiceInfo, vector_index};
 
 const MUST_OVERRIDE: &str =
     "Must override ProvisionedThroughput if BillingMode is overridden to PROVISIONED";
@@ -36,7 +37,7 @@ pub(super) struct OverrideMembers {
     encryption: Option<EncryptionMember>,
     local_indexes: Option<Vec<IndexMember>>,
     global_indexes: Option<Vec<GlobalIndexMember>>,
-    vector_indexes: Option<AnyList>,
+    vector_indexes: Option<Vec<VectorIndexMember>>,
 }
 
 impl OverrideMembers {
@@ -62,31 +63,25 @@ impl OverrideMembers {
     ///
     /// # Errors
     /// ValidationException for what is wrong whatever the source is.
-    pub(super) fn check(
-        self,
-        operation: &'static str,
-        mut violations: Violations,
-    ) -> Result<Overrides, ApiError> {
+    pub(super) fn check(self, mut violations: Violations) -> Result<Overrides, ApiError> {
         let found = &mut violations;
         let mode = found.choice("billingModeOverride", self.mode.as_deref());
         let units = self.units.and_then(|it| it.checked("provisionedThroughputOverride", found));
         let encryption = self.encryption.map(|it| it.check("sSESpecificationOverride", found));
         let global = indexes::global(found, "globalSecondaryIndexOverride", self.global_indexes);
         let local = indexes::local(found, "localSecondaryIndexOverride", self.local_indexes);
+        let vector_indexes =
+            vector_index::drafts(found, "vectorIndexOverride", self.vector_indexes);
         violations.finish()?;
-        // An empty list asks for none, which is what every table has.
-        if self.vector_indexes.is_some_and(|list| !list.is_empty) {
-            none_refused(operation, &["VectorIndexOverride"])?;
-        }
         let encryption = encryption.map(EncryptionDraft::check).transpose();
         let caps = self.caps.unwrap_or_default().caps();
         Ok(Overrides {
-            operation,
             mode,
             throughput: ThroughputDraft { units, caps, warm: None },
             encryption: encryption.map_err(settings::fault)?,
             local_indexes: local,
             global_indexes: global,
+            vector_indexes,
         })
     }
 }
@@ -94,12 +89,12 @@ impl OverrideMembers {
 /// What a restore overrides; `None` is as in the source.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Overrides {
-    operation: &'static str,
     mode: Option<BillingMode>,
     throughput: ThroughputDraft,
     encryption: Option<Encryption>,
     local_indexes: Option<Vec<IndexDraft>>,
     global_indexes: Option<Vec<GlobalIndexDraft>>,
+    vector_indexes: Option<Vec<VectorIndexDraft>>,
 }
 
 impl Overrides {
@@ -134,6 +129,7 @@ impl Overrides {
             throughput: throughput(mode, self.throughput, own).map_err(invalid_request)?,
             local_indexes: Some(self.local(source)?).filter(|all| !all.is_empty()),
             global_indexes: Some(self.global(source, mode)?).filter(|all| !all.is_empty()),
+            vector_indexes: Some(self.vectors(source)?).filter(|all| !all.is_empty()),
             settings: TableSettings { encryption, ..TableSettings::default() },
             ..TableDraft::default()
         };
@@ -154,6 +150,34 @@ impl Overrides {
         new.map_or_else(|| Ok(wanted.clone()), |index| Err(not_in_source(index)))
     }
 
+    fn vectors(&self, source: &TableDescription) -> Result<Vec<VectorIndexDraft>, ApiError> {
+        let own = source.vector_indexes().map(|(index, vector)| {
+            let schema = vector.schema.iter().map(|it| SearchElement {
+                name: it.name.clone(),
+                is_hash: index.key_schema.partition.contains(it),
+            });
+            VectorIndexDraft {
+                index: IndexDraft {
+                    key_schema: Vec::new(),
+                    ..draft(&index.name, &index.key_schema, &index.projection)
+                },
+                attribute: vector.attribute.clone(),
+                dimensions: vector.dimensions.into(),
+                distance: vector.distance,
+                schema: schema.collect(),
+            }
+        });
+        let Some(wanted) = &self.vector_indexes else { return Ok(own.collect()) };
+        let is_known = |wanted: &VectorIndexDraft| {
+            own.clone().any(|it| {
+                is_alike(&it.index, &wanted.index)
+                    && VectorIndexDraft { index: wanted.index.clone(), ..it } == *wanted
+            })
+        };
+        let new = wanted.iter().find(|it| !is_known(it));
+        new.map_or_else(|| Ok(wanted.clone()), |it| Err(not_in_source(&it.index)))
+    }
+
     fn global(
         &self,
         source: &TableDescription,
@@ -161,7 +185,7 @@ impl Overrides {
     ) -> Result<Vec<GlobalIndexDraft>, ApiError> {
         let drafted = |it: &GlobalIndex| draft(&it.name, &it.key_schema, &it.projection);
         let restored = |GlobalIndexDraft { index, throughput: asked }| {
-            let alike = source.global_indexes.iter().filter(|it| is_alike(&drafted(it), &index));
+            let alike = source.secondary_indexes().filter(|it| is_alike(&drafted(it), &index));
             // Of several that are alike, the one of its name gives the units.
             let own = alike.min_by_key(|it| it.name != index.name);
             let own = own.ok_or_else(|| not_in_source(&index))?;
@@ -172,7 +196,7 @@ impl Overrides {
         let all = || {
             let as_it_is =
                 |index| GlobalIndexDraft { index, throughput: ThroughputDraft::default() };
-            source.global_indexes.iter().map(drafted).map(as_it_is).collect()
+            source.secondary_indexes().map(drafted).map(as_it_is).collect()
         };
         self.global_indexes.clone().unwrap_or_else(all).into_iter().map(restored).collect()
     }

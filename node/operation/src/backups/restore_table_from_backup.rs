@@ -40,7 +40,7 @@ pub fn parse(body: &[u8]) -> Result<Input, ApiError> {
     let mut violations = Violations::new();
     let target = restore::target(&mut violations, it.target);
     BackupReference::check(&mut violations, "backupArn", it.arn.as_deref());
-    let overrides = it.overrides.check("RestoreTableFromBackup", violations)?;
+    let overrides = it.overrides.check(violations)?;
     let source = SourceReference::Backup(BackupReference::parse(it.arn)?);
     Ok(Input { source, target: target.expect("an absent target is a violation"), overrides })
 }

@@ -51,7 +51,7 @@ pub fn parse(body: &[u8]) -> Result<Input, ApiError> {
     }
     restore::check_name(&mut violations, "sourceTableName", it.source_name.as_deref());
     let target = restore::target(&mut violations, it.target);
-    let overrides = it.overrides.check("RestoreTableToPointInTime", violations)?;
+    let overrides = it.overrides.check(violations)?;
     let table = match (it.source_arn, it.source_name) {
         (Some(arn), None) if !arn.starts_with("arn:") => {
             return Err(invalid(format!("ARNs must start with 'arn:': {arn}")));

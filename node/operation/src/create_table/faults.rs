@@ -6,7 +6,7 @@ use stator_protocol::ApiError;
 
 use crate::billing::{self, out_of_bounds};
 use crate::constraint::invalid;
-use crate::tags;
+use crate::{tags, vector_index};
 
 /// The error of a draft that breaks these rules: the service names the first.
 pub(crate) fn error(draft: &TableDraft, faults: &[Fault]) -> ApiError {
@@ -96,6 +96,9 @@ pub(crate) fn error(draft: &TableDraft, faults: &[Fault]) -> ApiError {
             projection(draft, of).map(ProjectionType::name).unwrap_or_default()
         )),
         Fault::IncludedTwice(of) => included_twice(draft, of),
+        Fault::NoVectorIndexes => invalid("List of VectorIndexes is empty"),
+        Fault::Vector(_, fault) => vector_index::fault(fault),
+        Fault::Vectors(ref conflict) => vector_index::conflict(conflict),
         Fault::Tags(_) => tags::too_many(),
         Fault::Tag(at, fault) => tags::error(draft.tags.get(at), fault),
     }
@@ -142,7 +145,10 @@ fn not_defined(draft: &TableDraft, of: Of) -> ApiError {
 }
 
 fn not_used(draft: &TableDraft) -> ApiError {
-    if draft.local_indexes.is_none() && draft.global_indexes.is_none() {
+    if draft.local_indexes.is_none()
+        && draft.global_indexes.is_none()
+        && draft.vector_indexes.is_none()
+    {
         return invalid(
             "Number of attributes in KeySchema does not exactly match number of attributes defined \
              in AttributeDefinitions",

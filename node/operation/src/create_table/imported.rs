@@ -28,8 +28,9 @@ impl Shape for Parameters {
             "ProvisionedThroughput" => member.set(&mut it.provisioned_throughput),
             "OnDemandThroughput" => member.set(&mut it.on_demand_throughput),
             "GlobalSecondaryIndexes" => member.set(&mut it.global_indexes),
+            "VectorIndexes" => member.set(&mut it.vector_indexes),
             "SSESpecification" => it.settings.read(name, member, |other| other.ignore()),
-            _ => member.note(&["LocalSecondaryIndexes", "VectorIndexes"], &mut it.present),
+            _ => member.note(&["LocalSecondaryIndexes"], &mut it.present),
         })?;
         Ok(Self(it))
     }

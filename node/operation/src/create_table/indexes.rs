@@ -74,7 +74,7 @@ pub(crate) fn name(
     Some(name)
 }
 
-fn projection_at(
+pub(crate) fn projection_at(
     violations: &mut Violations,
     path: &str,
     given: ProjectionMember,

@@ -10,10 +10,10 @@ use crate::constraint::Violations;
 use crate::options::Choice;
 use crate::settings::SettingsMembers;
 use crate::tags::Tag;
+use crate::vector_index::VectorIndexMember;
 
 /// Parameters of the API that do not work here yet, whatever they say.
-const NOT_YET: &[&str] =
-    &["GlobalTableSettingsReplicationMode", "GlobalTableSourceArn", "VectorIndexes"];
+const NOT_YET: &[&str] = &["GlobalTableSettingsReplicationMode", "GlobalTableSourceArn"];
 
 #[derive(Default)]
 pub(super) struct Members {
@@ -30,6 +30,7 @@ pub(super) struct Members {
     pub(super) resource_policy: Option<String>,
     pub(super) global_indexes: Option<Vec<GlobalIndexMember>>,
     pub(super) local_indexes: Option<Vec<IndexMember>>,
+    pub(super) vector_indexes: Option<Vec<VectorIndexMember>>,
     pub(super) present: Vec<&'static str>,
 }
 
@@ -52,6 +53,7 @@ impl Shape for Members {
             "Tags" => member.set(&mut it.tags),
             "ResourcePolicy" => member.set(&mut it.resource_policy),
             "GlobalSecondaryIndexes" => member.set(&mut it.global_indexes),
+            "VectorIndexes" => member.set(&mut it.vector_indexes),
             "LocalSecondaryIndexes" => member.set(&mut it.local_indexes),
             _ => it.settings.read(name, member, |other| other.note(NOT_YET, &mut it.present)),
         })?;
@@ -168,7 +170,7 @@ impl Shape for IndexMember {
 
 /// `Projection`.
 #[derive(Default)]
-pub(super) struct ProjectionMember {
+pub(crate) struct ProjectionMember {
     pub(super) kind: Option<String>,
     pub(super) non_key_attributes: Option<Vec<String>>,
 }

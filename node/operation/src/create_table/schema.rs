@@ -63,7 +63,11 @@ impl KeySchemaElement {
     }
 }
 
-fn name(violations: &mut Violations, path: &str, name: Option<String>) -> Option<String> {
+pub(crate) fn name(
+    violations: &mut Violations,
+    path: &str,
+    name: Option<String>,
+) -> Option<String> {
     let path = format!("{path}.attributeName");
     let name = violations.required(&path, name)?;
     violations.length(&path, &name, 1, limits::KEY_NAME_BYTES);

@@ -45,6 +45,9 @@ impl Subject {
             let found = local.cloned().map(Index::Local);
             let found = found.or_else(|| global().cloned().map(Index::Global));
             let text = match &found {
+                Some(Index::Global(index)) if index.vector.is_some() => {
+                    "Scan operation not supported on this index type".to_owned()
+                }
                 Some(Index::Global(index)) if index.filling.is_some() => {
                     format!("Cannot read from backfilling global secondary index: {name}")
                 }

@@ -35,6 +35,11 @@ impl Judge<'_> {
             ItemRequest::Scan(input) => {
                 self.page("dynamodb:Scan", &input.asked, &input.shown, None)
             }
+            ItemRequest::SearchVectors(input) => self.ask(
+                ("dynamodb:SearchVectors", Kind::Read),
+                Resource::Index(input.table.name(), &input.index),
+                &Facts { capacity: Some(input.return_capacity), ..Facts::default() },
+            ),
             ItemRequest::BatchGetItem(input) => input.tables.iter().try_for_each(|wanted| {
                 let keys: Vec<&AttributeMap> = wanted.keys.iter().collect();
                 let projection = wanted.projection.as_ref().map(|given| &given.projection);

@@ -191,7 +191,7 @@ pub(crate) fn described(table: &TableDescription) -> Reply {
 fn write_replica(replica: &mut JsonWriter, table: &TableDescription, scaling: &AutoScaling) {
     write_targets(replica, scaling, None);
     replica.member("GlobalSecondaryIndexes").array(|list| {
-        for index in &table.global_indexes {
+        for index in table.secondary_indexes() {
             list.object(|it| {
                 it.member("IndexName").text(&index.name);
                 it.member("IndexStatus").text(if index.filling.is_some() {

@@ -6,8 +6,8 @@ use stator_model::transfer::{
 use stator_model::{Billing, Encryption, KeyAttribute, TableDescription};
 use stator_protocol::JsonWriter;
 
-use crate::ServiceInfo;
 use crate::description::{write_caps, write_definition, write_key_schema, write_projection};
+use crate::{ServiceInfo, vector_index};
 
 /// The ARN of a job.
 pub fn job_arn(job: &Job, service: &ServiceInfo) -> String {
@@ -133,11 +133,12 @@ fn write_table(parameters: &mut JsonWriter, table: &TableDescription) {
             optional(it, "KMSMasterKeyId", key.as_deref());
         });
     }
-    if table.global_indexes.is_empty() {
+    vector_index::write_all(parameters, &table.global_indexes, |_, _| {});
+    if table.secondary_indexes().next().is_none() {
         return;
     }
     parameters.member("GlobalSecondaryIndexes").array(|list| {
-        for index in &table.global_indexes {
+        for index in table.secondary_indexes() {
             list.object(|it| {
                 it.member("IndexName").text(&index.name);
                 it.member("KeySchema").array(|list| write_key_schema(list, &index.key_schema));

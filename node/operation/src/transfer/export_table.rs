@@ -11,7 +11,7 @@ use stator_protocol::{ApiError, JsonKind, Moment, Scope, Shape, parse, read_memb
 use super::filter::{ExportFilter, FilterMembers};
 use super::place::{PlaceMembers, check_folders, check_token};
 use super::{Occasion, invalid_request};
-use crate::constraint::{Violations, none_refused};
+use crate::constraint::Violations;
 use crate::options::Choice;
 use crate::{ServiceInfo, TableReference, refusal};
 

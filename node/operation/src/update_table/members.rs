@@ -3,6 +3,7 @@
 use serde::de::MapAccess;
 use stator_protocol::{ApiError, JsonKind, Scope, Shape, read_members};
 
+use super::vectors::VectorUpdateMember;
 use crate::billing::{OnDemandThroughput, Throughput, WarmThroughput};
 use crate::constraint::Violations;
 use crate::create_table::members::{AttributeDefinition, StreamSpecification};
@@ -13,7 +14,7 @@ use super::indexes::IndexUpdateMember;
 use super::replicas::ReplicaUpdateMember;
 
 /// Parameters of the API that do not work here yet, whatever they say.
-const NOT_YET: &[&str] = &["GlobalTableWitnessUpdates", "VectorIndexUpdates"];
+const NOT_YET: &[&str] = &["GlobalTableWitnessUpdates"];
 
 #[derive(Default)]
 pub(super) struct Members {
@@ -26,6 +27,7 @@ pub(super) struct Members {
     pub(super) settings: SettingsMembers,
     pub(super) stream: Option<StreamSpecification>,
     pub(super) index_updates: Option<Vec<IndexUpdateMember>>,
+    pub(super) vector_updates: Option<Vec<VectorUpdateMember>>,
     pub(super) replica_updates: Option<Vec<ReplicaUpdateMember>>,
     pub(super) disassociation_protection: Option<bool>,
     consistency: Option<String>,
@@ -49,6 +51,7 @@ impl Shape for Members {
             "WarmThroughput" => member.set(&mut it.warm_throughput),
             "StreamSpecification" => member.set(&mut it.stream),
             "GlobalSecondaryIndexUpdates" => member.set(&mut it.index_updates),
+            "VectorIndexUpdates" => member.set(&mut it.vector_updates),
             "ReplicaUpdates" => member.set(&mut it.replica_updates),
             "DisassociationProtectionEnabled" => member.set(&mut it.disassociation_protection),
             "MultiRegionConsistency" => member.set(&mut it.consistency),

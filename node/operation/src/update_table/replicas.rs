@@ -1,11 +1,10 @@
 //! `ReplicaUpdates`: a region joins a global table, gets settings of its own, or leaves.
 
-use serde::de::MapAccess;
 use stator_model::overrides::Setting;
 use stator_model::{
     Access, Billing, MemberRefusal, Replication, TableDefinition, TableDescription, UnixMillis,
 };
-use stator_protocol::{ApiError, JsonKind, Scope, Shape, read_members};
+use stator_protocol::ApiError;
 
 use crate::ServiceInfo;
 use crate::constraint::Violations;

@@ -1,5 +1,6 @@
 //! What another node answers to a command.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -73,6 +74,9 @@ struct WrittenMessage {
     prepared: Option<u64>,
     #[prost(bool, tag = "7")]
     writes: bool,
+    /// Bytes that were written to each vector index.
+    #[prost(btree_map = "string, uint32", tag = "8")]
+    vectors: BTreeMap<String, u32>,
 }
 
 /// What was taken of an index.
@@ -137,6 +141,7 @@ fn written_message(written: &Written) -> WrittenMessage {
         writes: written.held.is_some_and(|held| held.writes),
         local: local.iter().map(arm).collect(),
         global: global.iter().map(arm).collect(),
+        vectors: written.consumed.vectors.clone(),
         collection_bytes: written.collection.as_ref().map(|collection| collection.bytes()),
     }
 }
@@ -162,12 +167,14 @@ fn written(message: WrittenMessage, command: &ItemCommand) -> Result<Written, Er
         table.local_indexes.iter().any(|index| index.name == arm.name)
             || table.global_indexes.iter().any(|index| index.name == arm.name)
     };
-    if !arms.all(is_known) {
+    let is_vector = |name| table.vector_indexes().any(|(index, _)| &index.name == name);
+    if !arms.all(is_known) || !message.vectors.keys().all(is_vector) {
         return Err(Error::Field("index"));
     }
     let arm = |ArmMessage { name, halves }| (name, CapacityUnits::of_halves(halves));
     consumed.add_local(message.local.into_iter().map(arm));
     consumed.add_global(message.global.into_iter().map(arm));
+    consumed.vectors = message.vectors;
     let metrics = indexes.filter(|indexes| indexes.has_metrics());
     let collection = match (metrics, message.collection_bytes) {
         (Some(indexes), Some(bytes)) => indexes.metrics(bytes),

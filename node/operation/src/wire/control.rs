@@ -130,6 +130,7 @@ impl Operation {
             | Self::BatchGetItem
             | Self::Query
             | Self::Scan
+            | Self::SearchVectors
             | Self::TransactWriteItems
             | Self::TransactGetItems
             | Self::ExecuteStatement

@@ -12,6 +12,7 @@ use stator_protocol::ApiError;
 
 use super::part::{RangeMessage, VersionMessage, range, range_message};
 use super::refusal::{self, RefusalMessage};
+use super::search::HitsMessage;
 use super::{Error, open, seal};
 use crate::read::{
     ChangeWalk, Changes, LoggedChange, Order, Part, PartContent, Place, Row, Rows, Shards, Source,
@@ -32,7 +33,7 @@ pub enum ReadAnswer {
 
 #[derive(Clone, PartialEq, Message)]
 struct AnswerMessage {
-    #[prost(oneof = "Kind", tags = "1, 2, 3, 4, 5, 6, 7")]
+    #[prost(oneof = "Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8")]
     kind: Option<Kind>,
 }
 
@@ -52,6 +53,8 @@ enum Kind {
     Changes(ChangesMessage),
     #[prost(message, tag = "7")]
     Versioned(VersionedMessage),
+    #[prost(message, tag = "8")]
+    Hits(HitsMessage),
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -167,6 +170,10 @@ impl ReadAnswer {
             Self::Found(PartContent::Changes(changes)) => {
                 Kind::Changes(changes_message(changes.as_ref()))
             }
+            Self::Found(PartContent::Hits(hits)) => match hits.check_size() {
+                Ok(()) => Kind::Hits(HitsMessage::new(hits)),
+                Err(error) => Kind::Failed(refusal::message(&error)),
+            },
             Self::NotServing(leader) => {
                 Kind::NotServing(NotServingMessage { leader: leader.map(NodeId::get) })
             }
@@ -192,6 +199,9 @@ impl ReadAnswer {
             (Kind::Rows(message), Place::Range(walk)) => {
                 rows(message, walk).map(|rows| Self::Found(PartContent::Rows(rows)))
             }
+            (Kind::Hits(message), Place::Near(range, query)) => {
+                message.hits(range, query).map(|hits| Self::Found(PartContent::Hits(hits.into())))
+            }
             (Kind::Shards(message), Place::Shards(_)) => {
                 Ok(Self::Found(PartContent::Shards(shards(message))))
             }
@@ -202,6 +212,7 @@ impl ReadAnswer {
                 Kind::Item(_)
                 | Kind::Versioned(_)
                 | Kind::Rows(_)
+                | Kind::Hits(_)
                 | Kind::Shards(_)
                 | Kind::Changes(_),
                 _,
@@ -212,13 +223,13 @@ impl ReadAnswer {
     }
 }
 
-fn bytes(item: &SharedItem) -> Bytes {
+pub(super) fn bytes(item: &SharedItem) -> Bytes {
     let mut bytes = Vec::with_capacity(item.size().0 as usize + 64);
     item.put_binary(&mut bytes);
     bytes.into()
 }
 
-fn item(field: &'static str, bytes: Bytes) -> Result<SharedItem, Error> {
+pub(super) fn item(field: &'static str, bytes: Bytes) -> Result<SharedItem, Error> {
     let item = BinaryItem::parse(bytes);
     let item = item.map_err(|source| Error::Attributes { field, source })?;
     Ok(Arc::new(item))

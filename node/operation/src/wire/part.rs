@@ -8,6 +8,7 @@ use stator_model::{
     Timestamp,
 };
 
+use super::search::SearchMessage;
 use super::{Error, table_id};
 use crate::page::PAGE_BYTES;
 use crate::read::{
@@ -21,7 +22,7 @@ pub(super) struct PartMessage {
     table: Bytes,
     #[prost(bool, tag = "2")]
     consistent: bool,
-    #[prost(oneof = "PlaceMessage", tags = "3, 4, 5, 6, 7")]
+    #[prost(oneof = "PlaceMessage", tags = "3, 4, 5, 6, 7, 8")]
     place: Option<PlaceMessage>,
 }
 
@@ -39,6 +40,8 @@ enum PlaceMessage {
     Changes(ChangeWalkMessage),
     #[prost(message, tag = "7")]
     Versioned(WantedMessage),
+    #[prost(message, tag = "8")]
+    Search(Box<SearchMessage>),
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -152,6 +155,7 @@ pub(super) fn message(part: &Part) -> PartMessage {
             PlaceMessage::Versioned(WantedMessage { location, is_charged, version, is_admitted })
         }
         Place::Range(walk) => PlaceMessage::Walk(walk_message(walk)),
+        Place::Near(range, query) => PlaceMessage::Search(SearchMessage::new(range, query).into()),
         Place::Shards(partition) => PlaceMessage::Shards(partition.get()),
         Place::Changes(walk) => {
             let (records, bytes) = walk.room.parts();
@@ -213,6 +217,9 @@ pub(super) fn part(message: PartMessage, catalog: &Catalog) -> Result<Part, Erro
             Place::Versioned(located(location)?, wanted)
         }
         PlaceMessage::Walk(message) => Place::Range(walk(message, table)?),
+        PlaceMessage::Search(message) => {
+            message.place(catalog.vector_index(id).ok_or(Error::Stale(id))?.1)?
+        }
         PlaceMessage::Shards(partition) => Place::Shards(PartitionId::new(partition)),
         PlaceMessage::Changes(message) => Place::Changes(ChangeWalk {
             partition: PartitionId::new(message.partition),

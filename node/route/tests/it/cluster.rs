@@ -393,7 +393,9 @@ impl Cluster {
         Ok(match &part.place {
             Place::Item(location) => PartContent::Item(self.items.get(location).cloned()),
             Place::Range(walk) => PartContent::Rows(self.walk(walk, looks)),
-            Place::Versioned(..) | Place::Shards(_) | Place::Changes(_) => panic!("not read here"),
+            Place::Versioned(..) | Place::Near(..) | Place::Shards(_) | Place::Changes(_) => {
+                panic!("not read here")
+            }
         })
     }
 
@@ -434,7 +436,7 @@ impl Cluster {
             let found = match &part.place {
                 Place::Item(location) => PartContent::Item(self.items.get(location).cloned()),
                 Place::Range(walk) => PartContent::Rows(self.walk(walk, usize::MAX)),
-                Place::Versioned(..) | Place::Shards(_) | Place::Changes(_) => {
+                Place::Versioned(..) | Place::Near(..) | Place::Shards(_) | Place::Changes(_) => {
                     panic!("not read here")
                 }
             };

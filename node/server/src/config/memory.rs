@@ -1,4 +1,4 @@
-//! `memory`: how much of it the store takes.
+//! `memory`: how much of it the store and vector indexes take.
 //!
 //! By default that is a share of what the process may have: the limit of its container (cgroup v1 or v2), what its pod asked for if it
 //! has no limit, or else what the machine has. The rest is for requests, for what replicas have in hand, and for the page cache.
@@ -20,6 +20,10 @@ const LEAST_WRITE_BUFFER: u64 = 32 * MIB;
 /// More would not make writes cheaper, but starts longer.
 const MOST_WRITE_BUFFER: u64 = 256 * MIB;
 
+/// One part in so many may go to vector indexes.
+const VECTOR_PART: u64 = 4;
+/// Or so many bytes, where the whole is not known or not asked for.
+pub(crate) const DEFAULT_VECTOR_BYTES: u64 = 1024 * MIB;
 /// The variable in which a pod finds how many bytes it asked for, 0 if none. One that takes more is evicted first.
 const ASKED_FOR: &str = "STATOR_MEMORY_REQUEST";
 
@@ -32,12 +36,22 @@ pub struct Memory {
     pub cache_mib: Option<NonZeroU32>,
     /// Mebibytes of the buffer for writes. Default: a sixteenth of the available memory, from 32 to 256.
     pub write_buffer_mib: Option<NonZeroU32>,
+    /// Mebibytes that vector indexes may take. One that does not fit is searched by a scan. Default: a quarter of the available memory.
+    pub vectors_mib: Option<NonZeroU32>,
 }
 
 impl Memory {
     /// What nodes of `stator-node dev` take, whatever the machine has.
-    pub const SMALL: Self =
-        Self { cache_mib: NonZeroU32::new(64), write_buffer_mib: NonZeroU32::new(128) };
+    pub const SMALL: Self = Self {
+        cache_mib: NonZeroU32::new(64),
+        write_buffer_mib: NonZeroU32::new(128),
+        vectors_mib: NonZeroU32::new(1024),
+    };
+
+    pub(crate) fn vector_bytes(self) -> u64 {
+        let share = || available().map_or(DEFAULT_VECTOR_BYTES, |bytes| bytes / VECTOR_PART);
+        self.vectors_mib.map_or_else(share, |mib| u64::from(mib.get()) * MIB)
+    }
 
     /// The same as options of the store, for a process that may have so many bytes; `None` if that is not known.
     fn of(self, available: Option<u64>) -> Options {
@@ -127,7 +141,8 @@ mod tests {
 
     #[test]
     fn what_is_configured_counts_whatever_there_is() {
-        let memory = Memory { cache_mib: NonZeroU32::new(100), write_buffer_mib: None };
+        let memory =
+            Memory { vectors_mib: None, cache_mib: NonZeroU32::new(100), write_buffer_mib: None };
         let options = memory.of(Some(8 * GIB));
         assert_eq!((options.cache / MIB, options.write_buffer / MIB), (100, 256));
         let (small, default) = (Memory::SMALL.of(Some(8 * GIB)), Options::default());

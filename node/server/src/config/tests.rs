@@ -105,7 +105,11 @@ fn a_good_document_is_read() {
             mib_per_second: NonZeroU32::new(100).unwrap(),
         },
         accepted_regions: ["eu-west-1", "eu-central-1"].map(str::to_owned).to_vec(),
-        memory: Memory { cache_mib: NonZeroU32::new(1024), write_buffer_mib: NonZeroU32::new(64) },
+        memory: Memory {
+            vectors_mib: None,
+            cache_mib: NonZeroU32::new(1024),
+            write_buffer_mib: NonZeroU32::new(64),
+        },
         shutdown_delay_seconds: 0,
         intervals: Intervals {
             expiry: Duration::from_secs(1),

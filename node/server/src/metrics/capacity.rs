@@ -53,7 +53,7 @@ impl Collector for Capacity {
     fn collect(&self) -> Vec<MetricFamily> {
         let Ok([consumed, refused]) = counters() else { return Vec::new() };
         for table in (self.look)().catalog.tables().take(TABLES) {
-            let indexes = table.global_indexes.iter().map(|index| (index.id, &*index.name));
+            let indexes = table.secondary_indexes().map(|index| (index.id, &*index.name));
             for (id, index) in indexes.chain([(table.id, "")]) {
                 for access in [Access::Read, Access::Write] {
                     let labels = [&*table.name, index, access.name()];

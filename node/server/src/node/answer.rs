@@ -202,7 +202,7 @@ impl Answering {
             Place::Item(_) | Place::Versioned(..) | Place::Shards(_) => {
                 self.look_up(part, deadline).await
             }
-            Place::Range(_) | Place::Changes(_) => {
+            Place::Range(_) | Place::Near(..) | Place::Changes(_) => {
                 let answer = self.walks.work(&from, remaining, self.look_up(part, deadline));
                 Box::pin(answer).await.unwrap_or(ReadAnswer::NotServing(None))
             }

@@ -65,6 +65,7 @@ pub struct Candidate {
     service: ServiceInfo,
     /// How old what an eventually consistent read finds may be.
     staleness: Duration,
+    vector_bytes: u64,
     intervals: Intervals,
     pub(crate) purpose: super::Purpose,
     audit: Arc<crate::config::Audit>,
@@ -184,6 +185,7 @@ impl Candidate {
             },
             service,
             staleness: Duration::from_millis(config.max_staleness_millis.into()),
+            vector_bytes: config.memory.vector_bytes(),
             intervals: config.intervals,
             purpose: super::Purpose::Production,
             metrics,
@@ -238,6 +240,7 @@ impl Candidate {
             Node::run((id, start), (parts, &self.executor), path, self.service, &self.metrics)?;
         let settings = Settings {
             staleness: self.staleness,
+            vector_bytes: self.vector_bytes,
             ..self.intervals.applied_to(self.purpose.applied_to(node.settings))
         };
         let node = Arc::new(Node {

@@ -172,6 +172,7 @@ impl Node {
                 .map(|index| api::Index {
                     name: index.name.clone(),
                     partitions_left: index.filling.as_ref().map_or(0, |filling| filling.left.len()),
+                    is_vector: index.vector.is_some(),
                 })
                 .collect(),
             scaled: api::Scaled::of(table, clock::wall()),

@@ -87,6 +87,6 @@ fn no_operation_that_changes_something_is_sent_twice() {
     let mut names: Vec<_> =
         OPERATIONS.iter().filter(|it| only_reads(it.operation)).map(|it| it.name).collect();
     names.retain(|name| !name.starts_with("Describe") && !name.starts_with("List"));
-    let reads = "GetResourcePolicy GetItem BatchGetItem Query Scan TransactGetItems GetShardIterator GetRecords GetResources";
+    let reads = "GetResourcePolicy GetItem BatchGetItem Query Scan SearchVectors TransactGetItems GetShardIterator GetRecords GetResources";
     assert_eq!(names.join(" "), reads);
 }

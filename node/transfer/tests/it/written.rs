@@ -110,6 +110,7 @@ fn a_change_has_its_time_its_key_and_its_images_and_cannot_be_imported() {
 }
 
 const SUMMARY: Summary<'_> = Summary {
+    kms_key: None,
     export_arn: "export",
     table_arn: "table",
     table_id: "id",

@@ -44,7 +44,14 @@ impl Rig {
     }
 
     fn export(&mut self, token: Option<&str>, extent: Extent) -> Result<Arc<Job>, Refusal> {
-        let export = Export { format: ExportFormat::Ion, extent, is_typed: true, is_timed: false };
+        let export = Export {
+            filter: None,
+            kms_key: None,
+            format: ExportFormat::Ion,
+            extent,
+            is_typed: true,
+            is_timed: false,
+        };
         let (table, shortest) = ("table 1".to_owned(), Duration::from_secs(900));
         self.job(JobCommand::Export { new: new(token), table, export, shortest })
     }

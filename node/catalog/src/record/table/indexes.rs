@@ -1,6 +1,7 @@
 //! The indexes of a table in its record.
 
 use bytes::Bytes;
+use stator_model::vector::{Distance, VectorIndex};
 use stator_model::{
     DescriptionVersion, Filling, KeyAttributes, LocalIndexId, OnDemandCaps, PartitionId,
     Projection, TableHistory, TableId, Warmth, limits,
@@ -90,16 +91,69 @@ pub(super) struct GlobalIndex {
     /// Only the changes of units. From level 7 on.
     #[prost(message, optional, tag = "14")]
     history: Option<History>,
+    /// From level 14 on. IMPORTANT: there is no `partition_key` then, so that an older version refuses the record.
+    #[prost(message, optional, tag = "15")]
+    vector: Option<Vector>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct Vector {
+    #[prost(string, tag = "1")]
+    attribute: String,
+    #[prost(uint32, tag = "2")]
+    dimensions: u32,
+    /// 1 cosine, 2 dot product, 3 Euclidean.
+    #[prost(uint32, tag = "3")]
+    distance: u32,
+    #[prost(message, repeated, tag = "4")]
+    schema: Vec<KeyAttribute>,
+    #[prost(message, optional, tag = "5")]
+    hash: Option<KeyAttribute>,
+}
+
+impl Vector {
+    fn of(index: &stator_model::GlobalIndex) -> Option<Self> {
+        let vector = index.vector.as_ref()?;
+        Some(Self {
+            attribute: vector.attribute.clone(),
+            dimensions: vector.dimensions.into(),
+            distance: match vector.distance {
+                Distance::Cosine => 1,
+                Distance::DotProduct => 2,
+                Distance::Euclidean => 3,
+            },
+            schema: vector.schema.iter().map(Into::into).collect(),
+            hash: index.key_schema.partition.first().map(Into::into),
+        })
+    }
+
+    fn index(self) -> Option<VectorIndex> {
+        Some(VectorIndex {
+            attribute: self.attribute,
+            dimensions: u16::try_from(self.dimensions)
+                .ok()
+                .filter(|it| (1..=limits::DIMENSIONS).contains(it))?,
+            distance: match self.distance {
+                1 => Distance::Cosine,
+                2 => Distance::DotProduct,
+                3 => Distance::Euclidean,
+                _ => return None,
+            },
+            schema: self.schema.into_iter().map(KeyAttribute::attribute).collect::<Option<_>>()?,
+        })
+    }
 }
 
 impl From<&stator_model::GlobalIndex> for GlobalIndex {
     fn from(index: &stator_model::GlobalIndex) -> Self {
         let (projection, included) = projection_message(&index.projection);
         let filling = index.filling.iter();
+        let partition = index.key_schema.partition.iter().filter(|_| index.vector.is_none());
         Self {
             id: Bytes::copy_from_slice(index.id.as_bytes()),
             name: index.name.clone(),
-            partition_key: index.key_schema.partition.iter().map(Into::into).collect(),
+            vector: Vector::of(index),
+            partition_key: partition.map(Into::into).collect(),
             sort_key: index.key_schema.sort.iter().map(Into::into).collect(),
             projection,
             included,
@@ -125,7 +179,10 @@ impl GlobalIndex {
             let few = messages.len() <= limits::KEY_ATTRIBUTES;
             few.then(|| messages.into_iter().map(KeyAttribute::attribute).collect())?
         };
-        let partition = attributes(self.partition_key).filter(|it| !it.is_empty())?;
+        let (partition, vector) = match self.vector {
+            Some(it) => (attributes(Vec::from_iter(it.hash.clone()))?, Some(it.index()?.into())),
+            None => (attributes(self.partition_key).filter(|it| !it.is_empty())?, None),
+        };
         let sort = attributes(self.sort_key)?;
         let left = self.left.into_iter().map(PartitionId::new).collect();
         let filling = |since| Filling { since: DescriptionVersion::new(since), left };
@@ -140,6 +197,7 @@ impl GlobalIndex {
             on_demand: OnDemandCaps { read: self.on_demand_read, write: self.on_demand_write },
             warm: warm.map(|(read, write)| Warmth { read, write }),
             filling: self.filling_since.map(filling),
+            vector,
         })
         .filter(|index| !index.name.is_empty())
     }

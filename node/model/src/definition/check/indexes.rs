@@ -97,10 +97,11 @@ impl Check<'_> {
             warm,
             unit_changes: crate::UnitChanges::default(),
             filling: None,
+            vector: None,
         })
     }
 
-    fn projection(&mut self, of: Of, draft: &ProjectionDraft) -> Option<Projection> {
+    pub(super) fn projection(&mut self, of: Of, draft: &ProjectionDraft) -> Option<Projection> {
         let fault = match (draft.kind, &draft.names) {
             (None, _) => Fault::NoProjection(of),
             (Some(ProjectionType::All), None) => return Some(Projection::All),
