@@ -108,6 +108,19 @@ await run({
     await until(async () => (await describe()).TableStatus === "ACTIVE");
     await click("Delete", page.getByRole("row", { name: "later" }));
     await confirm("Delete");
+    await until(async () => (await describe()).TableStatus === "ACTIVE");
+    await click("Add vector index");
+    await field("Index name").fill("similar");
+    await field("Vector attribute").fill("embedding");
+    await field("Dimensions").fill("3");
+    await click("Add attribute for conditions");
+    await page.keyboard.type("language");
+    await inspect("vector-index");
+    await confirm("Create");
+    await see("Active", page.getByRole("row", { name: /similar.*embedding \(3\) Cosine language/ }));
+    await until(async () => (await describe()).TableStatus === "ACTIVE");
+    await click("Delete", page.getByRole("row", { name: "similar" }));
+    await confirm("Delete");
     await click("Show as manifest");
     const manifest = await copied();
     for (const part of ["PAY_PER_REQUEST", "key: team", "timeToLive", "contributorInsights: ENABLED"])

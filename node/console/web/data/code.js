@@ -1,6 +1,6 @@
 // Requests and tables as text to paste: the AWS CLI, boto3 and manifests.
 
-import { classOf, unitsOf } from "./tables.js";
+import { classOf, unitsOf, vectorDefinition } from "./tables.js";
 
 /** @import {Database, Index, Input, Table} from "./types.js" */
 
@@ -112,6 +112,7 @@ export function describedSpec(table) {
     KeySchema: table.KeySchema,
     LocalSecondaryIndexes: table.LocalSecondaryIndexes?.map(index),
     GlobalSecondaryIndexes: table.GlobalSecondaryIndexes?.map(index),
+    VectorIndexes: table.VectorIndexes?.map(vectorDefinition),
     BillingMode: unitsOf(table) ? "PROVISIONED" : "PAY_PER_REQUEST",
     ProvisionedThroughput: unitsOf(table),
     TableClass: classOf(table),

@@ -1,6 +1,6 @@
 // What follows from the description of a table.
 
-/** @import {AdminTable, Index, Table} from "./types.js" */
+/** @import {AdminTable, Index, Table, VectorIndex} from "./types.js" */
 
 export const CLASSES = { STANDARD: "Standard", STANDARD_INFREQUENT_ACCESS: "Infrequent access" };
 export const STREAM_VIEWS = {
@@ -56,3 +56,22 @@ export const objectOf = (details) => (typeof details?.owner === "object" ? detai
  * @param {AdminTable} [details]
  */
 export const ownerOf = (details) => (objectOf(details) ? `Table ${objectOf(details)?.join("/")}` : details?.manifest);
+
+/**
+ * What defines a vector index, of its description.
+ * @param {VectorIndex} index
+ */
+export function vectorDefinition({ IndexName, VectorAttribute, Dimensions, DistanceFunction, SearchSchema, Projection }) {
+  return { IndexName, VectorAttribute, Dimensions, DistanceFunction, SearchSchema, Projection };
+}
+
+/**
+ * The attribute definitions that are left without the index of this name.
+ * @param {Table} table @param {string} name
+ */
+export function definitionsWithout(table, name) {
+  const keys = [table, ...indexesOf(table).filter((it) => it.IndexName !== name)].flatMap((it) => it.KeySchema);
+  const searched = (table.VectorIndexes ?? []).filter((it) => it.IndexName !== name).flatMap((it) => it.SearchSchema ?? []);
+  const used = [...keys, ...searched].map((it) => it.AttributeName);
+  return table.AttributeDefinitions.filter((it) => used.includes(it.AttributeName));
+}

@@ -11,6 +11,8 @@
  * @typedef {{ReadCapacityUnits: number, WriteCapacityUnits: number}} Units
  * @typedef {{IndexName: string, KeySchema: KeyElement[], Projection: {ProjectionType: string, NonKeyAttributes?: string[]},
  *   ProvisionedThroughput?: Units, IndexStatus?: string, ItemCount?: number, IndexSizeBytes?: number}} Index
+ * @typedef {Omit<Index, "KeySchema"> & {VectorAttribute: {AttributeName: string}, Dimensions: number, DistanceFunction: string,
+ *   SearchSchema?: {AttributeName: string, SearchSchemaElementType: string}[]}} VectorIndex
  */
 
 /**
@@ -22,6 +24,7 @@
  * @property {Definition[]} AttributeDefinitions
  * @property {Index[]} [GlobalSecondaryIndexes]
  * @property {Index[]} [LocalSecondaryIndexes]
+ * @property {VectorIndex[]} [VectorIndexes]
  * @property {number} ItemCount
  * @property {number} TableSizeBytes
  * @property {Units} ProvisionedThroughput

@@ -3,7 +3,7 @@
 import { describe } from "../../data/api.js";
 import { toSpec } from "../../data/code.js";
 import { count, size } from "../../data/format.js";
-import { capacityText, indexesOf, keyNames, keyText, unitsOf } from "../../data/tables.js";
+import { capacityText, definitionsWithout, indexesOf, keyText, unitsOf } from "../../data/tables.js";
 import { ask, button } from "../../widgets/controls.js";
 import { div } from "../../widgets/dom.js";
 import { badge, card, grid, hint, live } from "../../widgets/layout.js";
@@ -56,10 +56,8 @@ function changeUnits(context, index) {
 
 /** @param {TableContext} context @param {Index} index */
 function remove(context, { IndexName }) {
-  const { table } = context;
-  const used = [table, ...indexesOf(table).filter((it) => it.IndexName !== IndexName)].flatMap(keyNames);
   const spec = toSpec({
-    AttributeDefinitions: table.AttributeDefinitions.filter((it) => used.includes(it.AttributeName)),
+    AttributeDefinitions: definitionsWithout(context.table, IndexName),
     GlobalSecondaryIndexes: declared(context).filter((it) => it.indexName !== IndexName),
   });
   const run = () =>

@@ -10,6 +10,7 @@ import { card, hint, notice, problem } from "../../widgets/layout.js";
 import { capacityFields } from "../../widgets/schema.js";
 import { apply, insightsChange, recoveryChange, streamChange, verbOr } from "./change.js";
 import { indexesCard } from "./indexes.js";
+import { vectorsCard } from "./vectors.js";
 import { recoveryOf } from "./recovery.js";
 
 /** @import {Input, TableContext} from "../../data/types.js" */
@@ -144,6 +145,7 @@ export async function settingsTab(context) {
   return [
     owner && notice(`${owner} owns this table, so changes are made there. Each form shows the YAML for its change.`),
     await indexesCard(context),
+    await vectorsCard(context),
     div("columns", await Promise.all(cards)),
     card("Deletion", deletion(context)),
   ];
