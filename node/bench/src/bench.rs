@@ -194,6 +194,18 @@ impl Bench {
         })
     }
 
+    /// A cluster with this delay each way between any two nodes.
+    ///
+    /// # Errors
+    /// If a node does not serve.
+    pub fn wide_cluster(&self, delay: Duration) -> Result<(Cluster, Vec<Line>)> {
+        self.cores.on_both(|| {
+            let mut cluster = Cluster::new(&self.node, &self.fresh("wide"), &self.log(), None)?;
+            let lines = cluster.apart(delay)?;
+            cluster.start().map(|()| (cluster, lines))
+        })
+    }
+
     /// A sidecar in front of this address, on the cores of the calling thread.
     ///
     /// # Errors

@@ -40,6 +40,7 @@ pub struct Cluster {
     dir: PathBuf,
     log: PathBuf,
     admin: Vec<SocketAddr>,
+    peers: Vec<SocketAddr>,
     /// Whether they were given the key that requests are signed with. They keep it.
     has_key: bool,
     /// Empty while they are down.
@@ -107,7 +108,15 @@ impl Cluster {
             std::fs::write(&file, text).map_err(io(format!("write {}", file.display())))?;
         }
         let (binary, dir, log) = (binary.to_path_buf(), dir.to_path_buf(), log.to_path_buf());
-        Ok(Self { binary, dir, log, admin: admin.to_vec(), has_key: false, nodes: Vec::new() })
+        Ok(Self {
+            binary,
+            dir,
+            log,
+            peers: peers.to_vec(),
+            admin: admin.to_vec(),
+            has_key: false,
+            nodes: Vec::new(),
+        })
     }
 
     /// Puts a line with this delay before each node, which the node advertises. Before the start.
@@ -127,6 +136,26 @@ impl Cluster {
             Ok(line)
         };
         (0..NODES).map(behind_line).collect()
+    }
+
+    /// The same before the port at which other nodes reach each.
+    ///
+    /// # Errors
+    /// If there are no free ports.
+    pub fn apart(&self, delay: Duration) -> Result<Vec<Line>> {
+        let lines =
+            self.peers.iter().map(|peer| Line::to(*peer, delay)).collect::<Result<Vec<_>>>()?;
+        let seeds: Vec<_> = lines.iter().map(|line| line.address().to_string()).collect();
+        for (at, own) in seeds.iter().enumerate() {
+            let file = self.dir.join(format!("node-{at}.yaml"));
+            let text =
+                std::fs::read_to_string(&file).map_err(io(format!("read {}", file.display())))?;
+            let rest: String =
+                text.split_inclusive('\n').filter(|line| !line.starts_with("seeds:")).collect();
+            let text = format!("{rest}seeds: {seeds:?}\nadvertise: {{peer: {own:?}}}\n");
+            std::fs::write(&file, text).map_err(io(format!("write {}", file.display())))?;
+        }
+        Ok(lines)
     }
 
     /// Starts all nodes on the cores of the calling thread, and waits until they serve.

@@ -27,9 +27,12 @@ pub mod size;
 pub mod snapshot;
 pub mod start;
 pub mod steady;
+pub mod table_class;
 pub mod tables;
 pub mod transactions;
 pub mod triggers;
+pub mod vectors;
+pub mod wide_cluster;
 pub mod work;
 
 use crate::figure::Figure;
@@ -66,6 +69,10 @@ pub const FIGURES: &[Figure] = &[
     hot_item::FIGURE,
     insights::FIGURE,
     migration::FIGURE,
+    table_class::FIGURE,
+    vectors::SEARCH,
+    vectors::GROWTH,
+    wide_cluster::FIGURE,
     memory::FIGURE,
     scan::FIGURE,
     start::FIGURE,

@@ -1,4 +1,4 @@
-//! PostgreSQL with two standbys and quorum commit. Its programs are those that `pg_config` on the PATH names.
+//! PostgreSQL with quorum commit. Its programs are those that `pg_config` on the PATH names.
 
 mod wire;
 
@@ -15,7 +15,6 @@ use rustix::process::{Pid, Signal, geteuid, kill_process};
 pub use self::wire::Wire;
 use crate::bench::Bench;
 use crate::clock;
-use crate::cluster::NODES;
 use crate::error::{Error, Result, io};
 
 /// It refuses to run as root.
@@ -51,11 +50,11 @@ fn configured(option: &str) -> Result<String> {
 }
 
 impl Postgres {
-    /// Starts all three on both cores.
+    /// Starts so many servers on both cores.
     ///
     /// # Errors
     /// If one does not serve.
-    pub fn start(bench: &Bench) -> Result<Self> {
+    pub fn start(bench: &Bench, servers: usize) -> Result<Self> {
         let (folder, owner) =
             (bench.fresh("postgres"), geteuid().is_root().then_some(UNPRIVILEGED_USER));
         fs::create_dir(&folder)
@@ -65,7 +64,7 @@ impl Postgres {
         let (programs, log) = (configured("--bindir")?.into(), bench.log());
         let mut all =
             Self { version, addresses: Vec::new(), servers: Vec::new(), programs, folder, log };
-        bench.cores.on_both(|| (0..NODES).try_for_each(|number| all.add(number)))?;
+        bench.cores.on_both(|| (0..servers).try_for_each(|number| all.add(number)))?;
         Ok(all)
     }
 

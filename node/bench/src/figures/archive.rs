@@ -179,6 +179,21 @@ impl Admin {
         Ok(Self { address, connection: Connection::open(address)? })
     }
 
+    /// Waits until the task of this kind on the only node has done so much, and no more is to do.
+    pub(super) fn until_done(&mut self, kind: &'static str, total: u64) -> Result<()> {
+        let (seconds, began) = (1800, clock::now());
+        while (clock::now() - began).as_secs() < seconds {
+            let answer = self.ask("GET /v1/tasks", "")?;
+            let mut tasks =
+                answer.pointer("/nodes/0/tasks").and_then(Value::as_array).into_iter().flatten();
+            if tasks.any(|it| it["kind"] == kind && it["done"] == total && it["total"] == total) {
+                return Ok(());
+            }
+            clock::wait_until(clock::now() + Duration::from_millis(100));
+        }
+        Err(Error::TooLong { what: kind, seconds })
+    }
+
     pub(super) fn ask(&mut self, method_and_path: &str, body: &str) -> Result<Value> {
         let (host, length) = (self.address, body.len());
         let request = format!(

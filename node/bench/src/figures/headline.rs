@@ -8,6 +8,7 @@ use std::time::Duration;
 use self::clients::Operation::{self, EventualRead, Query, Read, Write};
 use self::database::{COUNTED_RATE, Database, Turn};
 use crate::bench::{Bench, say};
+use crate::cluster::NODES;
 use crate::error::Result;
 use crate::figure::{Basis, Figure, Goal, Row};
 use crate::load::{Pace, Until};
@@ -76,7 +77,7 @@ fn workloads(length: Duration) -> [Workload; 7] {
 }
 
 fn run(bench: &Bench) -> Result<Vec<Row>> {
-    let (postgres, cluster) = (Postgres::start(bench)?, bench.cluster_on_both("headline")?);
+    let (postgres, cluster) = (Postgres::start(bench, NODES)?, bench.cluster_on_both("headline")?);
     let release = std::env::var_os("STATOR_RELEASED")
         .map(|node| bench.other_cluster(node.as_ref()))
         .transpose()?;

@@ -10,6 +10,7 @@ use crate::error::{Result, io};
 pub struct Wire {
     socket: BufReader<TcpStream>,
     unsent: Vec<u8>,
+    last_row: Vec<u8>,
 }
 
 fn length(bytes: usize) -> [u8; 4] {
@@ -25,7 +26,7 @@ impl Wire {
         let socket = TcpStream::connect(address).and_then(|it| it.set_nodelay(true).map(|()| it));
         let socket =
             BufReader::with_capacity(64 << 10, socket.map_err(io("connect to PostgreSQL"))?);
-        let mut wire = Self { socket, unsent: Vec::new() };
+        let mut wire = Self { socket, unsent: Vec::new(), last_row: Vec::new() };
         wire.add(b"", format!("\0\x03\0\0user\0{USER}\0database\0postgres\0\0").as_bytes());
         wire.exchange().map_err(io("log in to PostgreSQL"))?;
         Ok(wire)
@@ -59,6 +60,20 @@ impl Wire {
         self.exchange().map_err(io("run a statement"))
     }
 
+    /// Runs a statement once.
+    ///
+    /// # Errors
+    /// If the server refuses.
+    pub fn run(&mut self, statement: &str) -> Result<()> {
+        self.prepare("", statement)?;
+        self.execute("", &[]).map(drop)
+    }
+
+    /// The text of the last row, which has one column.
+    pub fn last_value(&self) -> &[u8] {
+        self.last_row.get(6..).unwrap_or_default()
+    }
+
     fn add(&mut self, kind: &[u8], body: &[u8]) {
         for part in [kind, &length(4 + body.len()), body] {
             self.unsent.extend(part);
@@ -75,7 +90,10 @@ impl Wire {
             body.resize(u32::from_be_bytes(length).saturating_sub(4) as usize, 0);
             self.socket.read_exact(&mut body)?;
             match kind {
-                b'D' => row_bytes += body.len(),
+                b'D' => {
+                    row_bytes += body.len();
+                    std::mem::swap(&mut body, &mut self.last_row);
+                }
                 b'E' => {
                     return Err(io::Error::other(
                         String::from_utf8_lossy(&body).replace('\0', " "),

@@ -1,0 +1,154 @@
+//! What the class for infrequent access saves, and what it costs.
+
+use std::process::Command;
+use std::sync::atomic::AtomicU64;
+use std::time::Duration;
+
+use serde_json::{Map, Value, json};
+
+use super::archive::Admin;
+use super::lag::ask;
+use crate::bench::Bench;
+use crate::clock;
+use crate::dynamo::{Session, TABLE, contains, is_throttled, must_be_ok};
+use crate::error::{Error, Result, io};
+use crate::figure::{Basis, Figure, Goal, Row};
+use crate::load::{Outcome, Pace, Until, drive};
+use crate::process::Server;
+
+/// See the module.
+pub const FIGURE: Figure = Figure {
+    name: "table-class",
+    title: "The class for infrequent access",
+    how: "Two nodes get the same 100,000 items, and one table then changes its class. The items are the records of packages that \
+          `cargo metadata` prints for this repository, again and again under new keys; together they are far larger than a dictionary. \
+          Disk is that of the store's tables, without journals. 8 clients use random keys, at both nodes in turns.",
+    run,
+};
+
+pub(super) const CLIENTS: usize = 8;
+const BATCH: usize = 25;
+
+fn typed(plain: &Value) -> Value {
+    match plain {
+        Value::Null => json!({"NULL": true}),
+        Value::Bool(flag) => json!({"BOOL": flag}),
+        Value::Number(number) => json!({"N": number.to_string()}),
+        Value::String(text) => json!({"S": text}),
+        Value::Array(list) => json!({"L": list.iter().map(typed).collect::<Value>()}),
+        Value::Object(map) => {
+            json!({"M": map.iter().map(|(name, it)| (name.clone(), typed(it))).collect::<Map<_, _>>()})
+        }
+    }
+}
+
+fn records() -> Result<Vec<String>> {
+    let output =
+        Command::new("cargo").args(["metadata", "--format-version=1", "--locked"]).output();
+    let all: Value = serde_json::from_slice(&output.map_err(io("run cargo metadata"))?.stdout)?;
+    let packages = all
+        .get("packages")
+        .and_then(Value::as_array)
+        .ok_or(Error::MissingItems("cargo metadata"))?;
+    Ok(packages.iter().map(|it| format!(r#""record":{}"#, typed(it))).collect())
+}
+
+/// Sends requests with these members, each until it is wholly done.
+fn send(
+    node: &Server,
+    operation: &'static str,
+    until: Until,
+    members: impl Fn(usize) -> String + Sync,
+) -> Result<Outcome> {
+    let sessions =
+        (0..CLIENTS).map(|_| Session::open(node.address())).collect::<Result<Vec<_>>>()?;
+    let members = &members;
+    let callers = sessions.into_iter().map(|mut session| {
+        move |number, _| loop {
+            let members = members(usize::try_from(number).unwrap_or(0));
+            let reply = session
+                .connection
+                .call(session.requests.make(operation, |it| it.extend(members.as_bytes())))?;
+            let is_partial = operation == "BatchWriteItem" && contains(reply.body, b"PutRequest");
+            if !is_throttled(&reply) && !is_partial {
+                return must_be_ok(operation, &reply).map(|()| clock::now());
+            }
+        }
+    });
+    drive(callers, &AtomicU64::new(0), Pace::Closed(until))
+}
+
+/// Puts so many items, whose keys are their numbers.
+pub(super) fn fill(
+    node: &Server,
+    items: usize,
+    attributes: impl Fn(usize) -> String + Sync,
+) -> Result<()> {
+    let put =
+        |at| format!(r#"{{"PutRequest":{{"Item":{{"pk":{{"S":"{at}"}},{}}}}}}}"#, attributes(at));
+    let batch = |number| {
+        let puts: Vec<_> = (number * BATCH..items).take(BATCH).map(put).collect();
+        format!(r#""RequestItems":{{"{TABLE}":[{}]}}"#, puts.join(","))
+    };
+    send(node, "BatchWriteItem", Until::Requests(items.div_ceil(BATCH) as u64), batch).map(drop)
+}
+
+fn table_bytes(data: &std::path::Path) -> f64 {
+    let within = |folder| std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let files =
+        within(data.join("store/keyspaces")).flat_map(|it| within(it.path().join("tables")));
+    files.filter_map(|it| it.metadata().ok()).map(|it| it.len() as f64).sum()
+}
+
+fn run(bench: &Bench) -> Result<Vec<Row>> {
+    let (records, items) = (records()?, bench.scale.choose(20_000, 100_000, 100_000));
+    let record = |at: usize| records.get(at % records.len()).cloned().unwrap_or_default();
+    let folders = ["standard", "infrequent"].map(|name| bench.fresh(name));
+    let nodes @ [_, infrequent] = &[bench.node(&folders[0])?, bench.node(&folders[1])?];
+    for node in nodes {
+        Session::open(node.address())?.create_table(TABLE)?;
+        fill(node, items, record)?;
+    }
+    let (class, began) = (
+        format!(r#""TableName":"{TABLE}","TableClass":"STANDARD_INFREQUENT_ACCESS""#),
+        clock::now(),
+    );
+    ask(&mut Session::open(infrequent.address())?, "UpdateTable", &class)?;
+    Admin::open(infrequent.admin_address()?)?.until_done("table-class", 0)?;
+    let took = (clock::now() - began).as_secs_f64();
+    // Replaced files go a little later.
+    clock::wait_until(clock::now() + Duration::from_secs(5));
+    let [plain, compressed] = folders.each_ref().map(|it| table_bytes(it));
+    let mut rows = vec![
+        Row::single("disk of STANDARD", "MB", Basis::Count, plain / 1e6).shown(),
+        Row::single("disk / that", "x", Basis::Count, compressed / plain)
+            .held_to(Goal::at_most(0.45, 0.7))
+            .shown(),
+        Row::single("changing the class", "s", Basis::Wall, took).shown(),
+    ];
+    for operation in ["GetItem", "Scan", "PutItem"] {
+        let members = |_| {
+            let at = fastrand::usize(..items);
+            let key = format!(r#""pk":{{"S":"{at}"}}"#);
+            let rest = match operation {
+                "GetItem" => format!(r#""Key":{{{key}}}"#),
+                "Scan" => format!(r#""Limit":20,"ExclusiveStartKey":{{{key}}}"#),
+                _ => format!(r#""Item":{{{key},{}}}"#, record(at + 1)),
+            };
+            format!(r#""TableName":"{TABLE}",{rest}"#)
+        };
+        let cpu = |node: &Server| {
+            let before = node.usage()?;
+            let outcome = send(node, operation, Until::Elapsed(Duration::from_secs(1)), members)?;
+            Ok::<_, Error>(node.usage()?.since(&before).micros_each(outcome.requests))
+        };
+        let ratios =
+            (0..5).map(|_| Ok(cpu(infrequent)? / cpu(&nodes[0])?)).collect::<Result<_>>()?;
+        rows.push(
+            Row::sampled(format!("CPU of {operation} / STANDARD"), "x", Basis::Cpu, ratios)
+                .held_to(Goal::at_most(1.5, 1.5))
+                .shown(),
+        );
+    }
+    Ok(rows)
+}
