@@ -15,7 +15,9 @@ use super::{Key, Spaces};
 use crate::ReplicaHandle;
 
 /// A search begins with so many candidates, and two more for each result.
-const WIDTH: usize = 60;
+const WIDTH: usize = 30;
+/// And with so many more for each doubling of the entries from 65,536 on, so that it misses no more in a large graph.
+const MORE_WIDTH: usize = 16;
 /// If their codes are too alike to rule others out, it takes so many times as many. After that it scans.
 const WIDER: [usize; 3] = [1, 8, 64];
 /// A scan ends after so many bytes, and the caller asks for the rest.
@@ -52,9 +54,10 @@ impl Search<'_> {
         let Some((spaces, mut read)) = self.changed() else { return Ok(None) };
         let (mut hits, each) = (Hits::default(), self.query.count + read.len());
         read.iter().try_for_each(|key| self.read(&mut hits, key))?;
+        let doublings = (self.handle.items() >> 15).max(1).ilog2() as usize;
+        let width = WIDTH + doublings * MORE_WIDTH + 2 * self.query.count;
         for times in WIDER {
-            let Candidates { keys, others } =
-                self.candidates(&spaces, (times * (WIDTH + 2 * self.query.count), each));
+            let Candidates { keys, others } = self.candidates(&spaces, (times * width, each));
             for (least, key) in keys {
                 if hits.has_room_for(self.query, least)
                     && self.range.holds(&key)
