@@ -788,13 +788,61 @@ def disabled_features(client):
     check("bulk operations", client.list_bulk_operations()["BulkOperationsSummaryList"], [])
     code, text = "GlobalTableNotFoundException", "Global table with name: 'Music' does not exist."
     refused("settings", code, text, client.describe_global_table_settings, GlobalTableName="Music")
+    name = {"GlobalTableName": "Music"}
+    refused("new settings", code, text, client.update_global_table_settings, **name)
+    refused("no replica", code, text, client.update_global_table, ReplicaUpdates=[{"Delete": {"RegionName": "a"}}], **name)
+    outdated = (
+        "One or more parameter values were invalid: DynamoDB global tables version 2017.11.29 is not supported. "
+        "We recommend using DynamoDB global tables version 2019.11.21, instead of version 2017.11.29 (Legacy)."
+    )
+    refused("version", "ValidationException", outdated, client.create_global_table, ReplicationGroup=[], **name)
     longer = f"Global table not found: {text}"
     refused("global table", code, longer, client.describe_global_table, GlobalTableName="Music")
     code = "ResourceNotFoundException"
     refused("replicas", code, text, client.describe_table_replica_auto_scaling, TableName="Music")
+    off = {"TableName": "Music", "ProvisionedWriteCapacityAutoScalingUpdate": {"AutoScalingDisabled": True}}
+    refused("their scaling", code, text, client.update_table_replica_auto_scaling, **off)
     arn = "arn:aws:dynamodb:us-east-1:000000000000:table/Music/bulk/1"
     text = f"Requested resource not found: ResourceArn: {arn} not found"
     refused("bulk operation", code, text, client.describe_bulk_operation, BulkOperationArn=arn)
+
+
+def vector_search(client):
+    """Searches a vector index, and the same after a restore."""
+    index = {
+        "IndexName": "near",
+        "VectorAttribute": {"AttributeName": "v"},
+        "Dimensions": 2,
+        "DistanceFunction": "EUCLIDEAN",
+        "SearchSchema": [{"AttributeName": "id", "SearchSchemaElementType": "INLINE_FILTER"}],
+        "Projection": {"ProjectionType": "ALL"},
+    }
+    client.create_table(
+        TableName="Points",
+        BillingMode="PAY_PER_REQUEST",
+        KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+        AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}],
+        VectorIndexes=[index, {**index, "IndexName": "other"}],
+    )
+    client.get_waiter("table_exists").wait(TableName="Points", WaiterConfig={"Delay": 1})
+    item = {"id": {"S": "a"}, "v": {"L": [{"N": "3"}, {"N": "4"}]}}
+    put = client.put_item(TableName="Points", Item=item, ReturnConsumedCapacity="INDEXES")
+    check("bytes", put["ConsumedCapacity"]["VectorIndexes"]["near"], {"VectorWriteRequestBytes": 1024})
+    arn = client.create_backup(TableName="Points", BackupName="points")["BackupDetails"]["BackupArn"]
+
+    def backup():
+        return client.describe_backup(BackupArn=arn)["BackupDescription"]
+
+    eventually("the backup", lambda: backup()["BackupDetails"]["BackupStatus"], "AVAILABLE")
+    check("its index", backup()["SourceTableFeatureDetails"]["VectorIndexes"][0], index)
+    copy = client.restore_table_from_backup(BackupArn=arn, TargetTableName="Copy", VectorIndexOverride=[index])
+    check("restored indexes", len(copy["TableDescription"]["VectorIndexes"]), 1)
+    client.get_waiter("table_exists").wait(TableName="Copy", WaiterConfig={"Delay": 1})
+    search = {"IndexName": "near", "SearchVector": [{"N": "0"}] * 2, "TopK": 5, "ReturnConsumedCapacity": "TOTAL"}
+    for table in ("Points", "Copy"):
+        found = [{"Item": {"id": {"S": "a"}}, "Score": 5}]
+        eventually(table, lambda table=table: client.search_vectors(TableName=table, **search)["SearchResults"], found)
+        client.delete_table(TableName=table)
 
 
 def deletion(client):
@@ -830,6 +878,7 @@ def main():
     contributor_insights(client)
     disabled_features(client)
     kinesis_destinations(client)
+    vector_search(client)
     deletion(client)
     shapes.all_were_seen()
     print(f"boto3 {boto3.__version__}: {CHECKS} checks passed")

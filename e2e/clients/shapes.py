@@ -17,7 +17,12 @@ NEVER_FOUND = {
     "DescribeBulkOperation",
     "DescribeGlobalTable",
     "DescribeGlobalTableSettings",
+    "CreateGlobalTable",
+    "UpdateGlobalTable",
+    "UpdateGlobalTableSettings",
+    # Only a table with replicas has them.
     "DescribeTableReplicaAutoScaling",
+    "UpdateTableReplicaAutoScaling",
     # Without a server of Kinesis, no destination is active.
     "DisableKinesisStreamingDestination",
     "UpdateKinesisStreamingDestination",

@@ -30,3 +30,8 @@ pub use table::{ItemChange, LocalIndex, Model, Projection, Schema, Table, View};
 pub use update::{Action, Source, update};
 pub use value::{Item, Value, image_from_sdk, item_size, to_sdk, value_to_sdk};
 pub use wording::Wording;
+
+/// The square of the Euclidean distance of two vectors.
+pub fn squared_distance(left: &[f32], right: &[f32]) -> f64 {
+    left.iter().zip(right).map(|(a, b)| f64::from(*a) - f64::from(*b)).map(|it| it * it).sum()
+}

@@ -5,7 +5,9 @@ use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
+use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::config::interceptors::BeforeTransmitInterceptorContextMut;
+use aws_sdk_dynamodb::config::retry::RetryConfig;
 use aws_sdk_dynamodb::config::{ConfigBag, Intercept, RuntimeComponents};
 use aws_sdk_dynamodb::error::BoxError;
 use serde_json::Value as Json;
@@ -70,4 +72,12 @@ impl Intercept for Tap {
         }
         Ok(())
     }
+}
+
+/// A client that sends its next request once, with this body instead of its own.
+pub fn with_body(client: &Client, body: Json) -> Client {
+    let tap = Tap::default();
+    tap.change_next(|own| *own = body);
+    let once = client.config().to_builder().retry_config(RetryConfig::disabled());
+    Client::from_conf(once.interceptor(tap).build())
 }

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
 use aws_sdk_dynamodb::Client;
-use aws_sdk_dynamodb::config::retry::RetryConfig;
 use aws_sdk_dynamodb::error::ProvideErrorMetadata;
 use aws_sdk_dynamodb::operation::put_item::builders::PutItemFluentBuilder;
 use aws_sdk_dynamodb::types::{AttributeValue, ReplicaStatus, TableDescription, TableStatus};
@@ -12,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{LIMIT, REGIONS};
 use crate::client::{KeyAttribute, make_table, status};
-use crate::tap::Tap;
+use crate::tap::with_body;
 use crate::wait::until_ok;
 
 /// Values by their keys.
@@ -150,10 +149,7 @@ impl Table {
     /// Those of the operation.
     pub async fn update(&self, mut members: Value) -> Result<(), Refusal> {
         members["TableName"] = json!(self.name);
-        let tap = Tap::default();
-        tap.change_next(|body| *body = members);
-        let once = self.client.config().to_builder().retry_config(RetryConfig::disabled());
-        let client = Client::from_conf(once.interceptor(tap).build());
+        let client = with_body(&self.client, members);
         client.update_table().table_name(&self.name).send().await.map(drop).map_err(refusal)
     }
 

@@ -184,6 +184,15 @@ async fn pynamodb_does_its_transactions_unmodified() {
 }
 
 #[tokio::test]
+async fn the_vector_store_of_langchain_works_unmodified() {
+    let Some(python) = std::env::var_os("STATOR_LANGCHAIN") else {
+        return println!("skipped: only `.ci/accept vectors` installs LangChain");
+    };
+    let script = repository().join("e2e/clients/langchain/store.py");
+    assert_scenario(python.as_ref(), &[&script.to_string_lossy()]).await;
+}
+
+#[tokio::test]
 async fn the_aws_cli_works_unmodified() {
     assert_scenario(&repository().join("e2e/clients/scenario.sh"), &[]).await;
 }

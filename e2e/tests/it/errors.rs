@@ -253,9 +253,10 @@ async fn what_is_not_implemented_is_refused_by_name() {
     let node = site.start().await;
     let client = client(&node);
     make_table(&client, "Later", PK, None).await;
-    let scaling = client.update_table_replica_auto_scaling().table_name("Later");
-    let error = scaling.send().await.expect_err("the setting must not be forgotten");
+    let witness = aws_sdk_dynamodb::types::GlobalTableWitnessGroupUpdate::builder().build();
+    let update = client.update_table().table_name("Later").global_table_witness_updates(witness);
+    let error = update.send().await.expect_err("the request must not be forgotten");
     let message = error.message().expect("it says why");
-    assert!(message.contains("UpdateTableReplicaAutoScaling"), "{error:?}");
+    assert!(message.contains("GlobalTableWitnessUpdates"), "{error:?}");
     site.assert_quiet();
 }

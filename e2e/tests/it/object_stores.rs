@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 use stator_e2e::site::Site;
 use stator_e2e::stores::load::Load;
 use stator_e2e::stores::moto::{Moto, Objects};
-use stator_e2e::stores::{Database, Store, next_second};
+use stator_e2e::stores::{BUCKET, Database, Store, TABLE, next_second};
 
-use crate::clients::client_programs;
+use crate::clients::{client_programs, output_of};
 
 const HOUR_MILLIS: u64 = 60 * 60 * 1000;
 
@@ -207,4 +207,32 @@ async fn a_cluster_on_a_copy_of_the_files_of_another_uploads_nothing_and_says_ar
     other.write(&copy.client, 50).await;
     assert_eq!(readable(&other, &moto.objects().await), 0);
     assert_eq!(original.restored(next_second().await).await, load.digest());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_object_of_an_export_has_its_key_of_kms() {
+    let mut moto = Moto::start(&client_programs()).await;
+    let (id, store) = moto.new_key().await;
+    let (database, _) = archived(&store, 1).await;
+    let export = database
+        .client
+        .export_table_to_point_in_time()
+        .table_arn(TABLE)
+        .s3_bucket(BUCKET)
+        .s3_prefix("out");
+    let begun =
+        export.s3_sse_algorithm("KMS".into()).s3_sse_kms_key_id("alias/lake").send().await.unwrap();
+    let describe = database
+        .client
+        .describe_export()
+        .set_export_arn(begun.export_description.unwrap().export_arn);
+    let manifest = async || describe.clone().send().await.ok()?.export_description?.export_manifest;
+    database.until("the end of the export", manifest).await;
+    let script = "import boto3, sys; bucket = boto3.resource('s3', endpoint_url=sys.argv[1]).Bucket('archive'); \
+        print({it.Object().ssekms_key_id for it in bucket.objects.filter(Prefix='out')})";
+    let (_, secret) = store.credentials.iter().find(|(_, value)| *value != id).unwrap();
+    let python = client_programs().join("python");
+    let (keys, _) =
+        output_of(&python, &["-c", script, moto.endpoint()], moto.endpoint(), (&id, secret)).await;
+    assert_eq!(keys.trim(), "{'alias/lake'}");
 }

@@ -11,6 +11,7 @@ mod clients;
 mod failures;
 mod meaning;
 mod members;
+mod overrides;
 mod recovery;
 mod refusals;
 mod settings;

@@ -131,6 +131,11 @@ async fn the_example_of_streams_and_indexes_works_as_it_stands() {
 }
 
 #[tokio::test]
+async fn the_example_of_vector_search_works_as_it_stands() {
+    run_drill("docs/guides/vector-search.md", "lemon").await;
+}
+
+#[tokio::test]
 async fn the_example_of_transactions_works_as_it_stands() {
     run_drill("docs/guides/transactions.md", "ConditionalCheckFailed").await;
 }

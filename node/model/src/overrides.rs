@@ -181,3 +181,51 @@ impl Overrides {
         self.0.get(&slot(setting, member))?.1.as_ref()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{KeyAttribute, KeySchema, KeyType, Phase};
+
+    const READS: Setting = Setting::ReadUnits(None);
+
+    fn table(read: u64) -> TableDefinition {
+        let partition = KeyAttribute { name: "pk".to_owned(), key_type: KeyType::S };
+        TableDefinition {
+            billing: Billing::Provisioned { read, write: 1 },
+            ..TableDefinition::new(KeySchema { partition, sort: None })
+        }
+    }
+
+    #[test]
+    fn changes_in_two_regions_at_once_both_stay() {
+        let members = ["a", "b", "c"].map(|it| Member {
+            region: it.to_owned(),
+            life: 0,
+            table: None,
+            phase: Phase::Active,
+        });
+        let wanted = |all: &Overrides| members.each_ref().map(|it| all.applied(it, table(1)));
+        let ([a, b, _], mut ours) = (&members, Overrides::default());
+        ours.set((&READS, b), SettingValue::Units(50), SettingValue::Units(5), 1);
+        assert_eq!(wanted(&ours), [5, 50, 5].map(table));
+
+        let mut theirs = ours.clone();
+        ours.note(a, [&table(5), &table(6)], 2);
+        theirs.note(b, [&table(50), &table(60)], 3);
+        ours.learn(&theirs);
+        theirs.learn(&ours);
+        assert_eq!((wanted(&ours), &theirs), ([6, 60, 6].map(table), &ours));
+
+        ours.set((&READS, b), SettingValue::Units(6), SettingValue::Units(6), 4);
+        ours.note(a, [&table(6), &table(7)], 5);
+        assert_eq!(wanted(&ours), [7, 7, 7].map(table), "the base value clears an override");
+
+        ours.note(
+            a,
+            [&table(7), &TableDefinition { billing: Billing::PayPerRequest, ..table(7) }],
+            6,
+        );
+        assert_eq!(ours.value(&READS, b), None);
+    }
+}

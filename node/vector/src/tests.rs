@@ -56,7 +56,7 @@ impl Pair {
                 let mut ranks: Vec<_> = passing.map(|(_, it)| probe.rank(it)).collect();
                 let tenth = *ranks.select_nth_unstable_by(9, f64::total_cmp).1;
                 let found =
-                    self.space.candidates(&vector, Some(&filter), (64, 10)).keys.into_iter();
+                    self.space.candidates(&vector, Some(&filter), (50, 10)).keys.into_iter();
                 let near = found.filter(|(least, key)| {
                     let key = u32::from_be_bytes((**key).try_into().unwrap());
                     let rank = probe.rank(&self.model[&key]);

@@ -76,31 +76,10 @@ async fn what_does_not_work_is_named(table: &Table) {
     let strong = json!({"ReplicaUpdates": [create(1)], "MultiRegionConsistency": "STRONG"});
     let text = "MultiRegionConsistency STRONG is not supported: replicas in other regions are eventually consistent";
     check(table, strong, text).await;
-    let region = json!({"RegionName": REGIONS[1]});
-    let mut asked = vec![
-        ("Update", json!({"ReplicaUpdates": [{"Update": region}]})),
-        ("Disassociate", json!({"ReplicaUpdates": [{"Disassociate": region}]})),
-        ("GlobalTableWitnessUpdates", json!({"GlobalTableWitnessUpdates": [create(1)]})),
-    ];
-    for (name, value) in [
-        ("KMSMasterKeyId", json!("alias/orders")),
-        ("ProvisionedThroughputOverride", json!({"ReadCapacityUnits": 5})),
-        ("OnDemandThroughputOverride", json!({"MaxReadRequestUnits": 5})),
-        ("GlobalSecondaryIndexes", json!([{"IndexName": "by-value"}])),
-        ("TableClassOverride", json!("STANDARD")),
-    ] {
-        asked.push((
-            name,
-            json!({"ReplicaUpdates": [{"Create": {"RegionName": REGIONS[1], name: value}}]}),
-        ));
-    }
-    for (name, members) in asked {
-        let refused = table.update(members).await.expect_err(name);
-        assert!(
-            refused.starts_with("ValidationException: ") && refused.contains(name),
-            "{refused}"
-        );
-        super::assert_has(&refused, "not supported");
-    }
+    let refused = table.update(json!({"GlobalTableWitnessUpdates": [create(1)]})).await;
+    super::assert_has(
+        &refused.expect_err("there are none"),
+        "GlobalTableWitnessUpdates is not supported",
+    );
     assert!(table.describe().await.replicas().is_empty());
 }

@@ -2,7 +2,8 @@
 
 use aws_sdk_dynamodb::primitives::Blob;
 use aws_sdk_dynamodb::types::{
-    ExportFormat, ExportType, ExportViewType, IncrementalExportSpecification, InputCompressionType,
+    ExportFormat, ExportType, ExportViewType, FilterSpecification, IncrementalExportSpecification,
+    InputCompressionType,
 };
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
@@ -250,4 +251,51 @@ async fn an_export_goes_on_after_a_kill_and_has_each_item_once() {
     assert_eq!(rig.records(&export).len(), 40);
     assert!(rig.import_back(&export, "copy").await == rig.items("source").await);
     rig.host.site.assert_no_panic();
+}
+
+// Rule: export.filter
+#[tokio::test]
+async fn a_filtered_export_has_only_what_was_asked_for() {
+    let rig = Rig::start().await;
+    let table = rig.recoverable("source").await;
+    for (key, value) in [("stops", "yes"), ("begins", "no"), ("goes", "yes"), ("never", "no")] {
+        rig.put("source", item(key, value)).await;
+    }
+    let from = next_second().await;
+    rig.put("source", item("stops", "no")).await;
+    rig.put("source", item("begins", "yes")).await;
+    rig.delete("source", "goes").await;
+    rig.delete("source", "never").await;
+    let to = next_second().await;
+    let with = |value: &str| {
+        FilterSpecification::builder()
+            .projection_expression("pk")
+            .expression_attribute_values(":v", AttributeValue::S(value.to_owned()))
+    };
+    let (by_value, by_key) = (
+        with("yes").filter_expression("v = :v").build(),
+        with("stops").key_condition_expression("pk = :v").build(),
+    );
+    for (filter, key) in [(by_value.clone(), "begins"), (by_key, "stops")] {
+        let export = rig
+            .exported(rig.export(&table).export_time(to).filter_specification(filter.clone()))
+            .await;
+        assert_eq!(rig.records(&export), [json!({"Item": {"pk": {"S": key}}}).to_string()]);
+        assert_eq!(export.filter_specification, Some(filter));
+    }
+    let period =
+        IncrementalExportSpecification::builder().export_from_time(from).export_to_time(to).build();
+    let export = rig
+        .export(&table)
+        .export_type(ExportType::IncrementalExport)
+        .filter_specification(by_value);
+    let changes =
+        rig.records(&rig.exported(export.incremental_export_specification(period)).await).concat();
+    assert_eq!(
+        ["begins", "goes", "stops", "never", "yes"].map(|it| changes.contains(it)),
+        [true, true, false, false, false]
+    );
+
+    let failed = rig.exported(rig.export(&table).s3_sse_algorithm("KMS".into())).await;
+    assert_eq!(failed.failure_code(), Some("S3InvalidArgument"), "a folder has no KMS");
 }

@@ -405,7 +405,11 @@ fn parts_that_no_edge_would_ask_for_are_refused() {
         let mut part = part.clone();
         match &mut part.place {
             Place::Range(walk) => change(walk),
-            Place::Versioned(..) | Place::Item(_) | Place::Shards(_) | Place::Changes(_) => {
+            Place::Versioned(..)
+            | Place::Item(_)
+            | Place::Near(..)
+            | Place::Shards(_)
+            | Place::Changes(_) => {
                 panic!("a range")
             }
         }
@@ -470,6 +474,7 @@ fn what_was_found_fits_the_part() {
         Ok(ReadAnswer::Found(PartContent::Item(found))) => Ok(usize::from(found.is_some())),
         Ok(ReadAnswer::Found(PartContent::Versioned(found))) => Ok(found.item.iter().count()),
         Ok(ReadAnswer::Found(PartContent::Rows(found))) => Ok(found.rows.len()),
+        Ok(ReadAnswer::Found(PartContent::Hits(found))) => Ok(found.nearest.len()),
         Ok(ReadAnswer::Found(PartContent::Shards(found))) => Ok(found.shards.len()),
         Ok(ReadAnswer::Found(PartContent::Changes(found))) => {
             Ok(found.map_or(0, |found| found.changes.len()))

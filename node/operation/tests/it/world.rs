@@ -24,6 +24,7 @@ use stator_model::{
 };
 use stator_operation::expire_item::{ExpireItem, ExpiryWrites};
 use stator_operation::read::{Order, Part, PartContent, Place, Row, Rows, Source, Walk};
+use stator_operation::search_vectors::Hits;
 use stator_operation::statement::{Statements, Step};
 use stator_operation::wire::{self, ReadAnswer, WriteAnswer};
 use stator_operation::{
@@ -32,6 +33,7 @@ use stator_operation::{
     TableStatistics, Written, create_table, delete_table,
 };
 use stator_protocol::{ApiError, Service, Target};
+use stator_vector::Probe;
 
 use changes::ChangeLog;
 
@@ -423,6 +425,16 @@ impl World {
                 PartContent::Versioned(self.versioned((part.table, location.clone()), *wanted))
             }
             Place::Range(walk) => PartContent::Rows(self.range(part.table, walk)),
+            Place::Near(range, query) => {
+                let (probe, mut hits) =
+                    (Probe::new(query.index.distance, &query.vector), Hits::default());
+                for ((table, location), entry) in &self.items {
+                    if *table == part.table && range.contains(location) {
+                        hits.examine(query, &**entry, |vector| probe.rank(vector));
+                    }
+                }
+                PartContent::Hits(hits.into())
+            }
             Place::Shards(partition) => PartContent::Shards(self.changes.shards(*partition)),
             Place::Changes(walk) => PartContent::Changes(self.changes.walk(walk)),
         }

@@ -219,3 +219,24 @@ fn projection(number: u32, included: Vec<String>) -> Option<Projection> {
         _ => None,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use prost::Message;
+
+    use super::*;
+
+    #[test]
+    fn a_vector_index_has_its_bytes_and_is_no_index_for_an_older_version() {
+        let bytes = b"\x0a\x100123456789abcdef\x12\x01i\x28\x01\x7a\x15\x0a\x01v\x10\x04\x18\x03\
+            \x22\x05\x0a\x01t\x10\x01\x2a\x05\x0a\x01t\x10\x01";
+        let record = GlobalIndex::decode(&bytes[..]).unwrap();
+        let index = record.clone().index().unwrap();
+        let (attribute, schema) = ("v".to_owned(), index.key_schema.partition.clone());
+        let vector =
+            VectorIndex { attribute, dimensions: 4, distance: Distance::Euclidean, schema };
+        assert_eq!(index.vector.as_deref(), Some(&vector));
+        assert_eq!(GlobalIndex::from(&index).encode_to_vec(), bytes);
+        assert_eq!(GlobalIndex { vector: None, ..record }.index(), None);
+    }
+}

@@ -92,3 +92,19 @@ impl Override {
         Some(((setting, self.region.map(|region| (region, self.life))), (self.changed, value)))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use prost::Message;
+
+    use super::*;
+
+    #[test]
+    fn an_override_has_its_bytes() {
+        let slot = (Setting::ReadUnits(Some("i".to_owned())), Some(("r".to_owned(), 2)));
+        let version = (7, Some(SettingValue::Units(9)));
+        let bytes = b"\x08\x04\x12\x01i\x1a\x01r\x20\x02\x29\x07\0\0\0\0\0\0\0\x48\x09";
+        assert_eq!(Override::new((&slot, &version)).encode_to_vec(), bytes);
+        assert_eq!(Override::decode(&bytes[..]).unwrap().read(), Some((slot, version)));
+    }
+}

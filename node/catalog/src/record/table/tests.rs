@@ -210,6 +210,7 @@ fn the_bytes_of_a_table_with_global_indexes_are_golden() {
         \x32\x06\x0a\x02sk\x10\x03\x3a\x02\x08\x05\x40\x01\x4a\x10ABCDEFGHIJKLMNOP";
     let attribute = |name: &str, key_type| KeyAttribute { name: name.to_owned(), key_type };
     let index = GlobalIndex {
+        vector: None,
         id: TableId::from_bytes(*b"fedcba9876543210"),
         name: "by-at".to_owned(),
         key_schema: KeyAttributes {
@@ -316,6 +317,7 @@ fn the_bytes_of_a_flat_record_are_golden() {
         projection: Projection::All,
     }];
     full.global_indexes = vec![GlobalIndex {
+        vector: None,
         id: TableId::from_bytes(*b"fedcba9876543210"),
         name: "by".to_owned(),
         key_schema: KeyAttributes { partition: vec![attribute("by")], sort: Vec::new() },

@@ -30,7 +30,7 @@ pub(crate) const DIFFERENCES: &[(&str, &str, &str)] = &[
         "SSESpecification",
         "names a [key of the cluster](../operations/encryption.md#at-rest), and is refused by a cluster without keys. `stator-node dev` stores and returns it, and encrypts nothing",
     ),
-    ("CreateTable", "TableClass", "stored and returned"),
+    ("CreateTable", "TableClass", "[saves disk](../guides/table-class.md), not money"),
     ("CreateTable", "WarmThroughput", "stored and returned"),
     (
         "DeleteBackup",
@@ -53,7 +53,7 @@ pub(crate) const DIFFERENCES: &[(&str, &str, &str)] = &[
     (
         "ExportTableToPointInTime",
         "S3SseAlgorithm",
-        "`KMS` is refused; objects get the default encryption of their bucket",
+        "`KMS` needs a store of S3; with `AES256` objects get the default encryption of their bucket",
     ),
     ("ListTagsOfResource", "NextToken", "not looked at: all tags of a table are one page"),
     ("ListTagsOfResource", "", "shows a change at once"),
@@ -63,9 +63,7 @@ pub(crate) const DIFFERENCES: &[(&str, &str, &str)] = &[
         "counts at once, and needs no pause of 15 seconds between two changes",
     ),
     ("RestoreTableFromBackup", "SSESpecificationOverride", "as in CreateTable"),
-    ("RestoreTableFromBackup", "VectorIndexOverride", "only the empty list is taken"),
     ("RestoreTableToPointInTime", "SSESpecificationOverride", "as in CreateTable"),
-    ("RestoreTableToPointInTime", "VectorIndexOverride", "only the empty list is taken"),
     ("TagResource", "", "no pause between two changes of one table's tags"),
     ("UntagResource", "", "no pause between two changes of one table's tags"),
     (
@@ -149,6 +147,9 @@ fn base(operation: &str) -> Value {
         }
         "TransactGetItems" => {
             json!({"TransactItems": [{"Get": {"TableName": "table", "Key": key}}]})
+        }
+        "SearchVectors" => {
+            json!({"TableName": "table", "IndexName": "near", "TopK": 1, "SearchVector": []})
         }
         "ExecuteStatement" => json!({"Statement": "SELECT * FROM music"}),
         "ExecuteTransaction" => json!({"TransactStatements": [base("ExecuteStatement")]}),
