@@ -46,7 +46,7 @@ spec:
               happens to it.
             properties:
               attributeDefinitions:
-                description: The types of the key attributes, and of no others.
+                description: The types of the attributes of keys and search schemas, and of no others.
                 items:
                   description: An attribute and its type.
                   properties:
@@ -669,7 +669,7 @@ spec:
                 - streamEnabled
                 type: object
               tableClass:
-                description: The class of storage. A matter of price alone.
+                description: The class of storage.
                 enum:
                 - STANDARD
                 - STANDARD_INFREQUENT_ACCESS
@@ -721,6 +721,100 @@ spec:
                 required:
                 - enabled
                 type: object
+              vectorIndexes:
+                description: >-
+                  Its vector indexes, with PAY_PER_REQUEST and only then. They are made, replaced
+                  and deleted like global secondary indexes.
+                items:
+                  description: An index that SearchVectors searches.
+                  properties:
+                    dimensions:
+                      description: How many numbers a vector has.
+                      format: int64
+                      maximum: 4096.0
+                      minimum: 1.0
+                      type: integer
+                    distanceFunction:
+                      description: How two vectors are compared.
+                      enum:
+                      - COSINE
+                      - DOT_PRODUCT
+                      - EUCLIDEAN
+                      type: string
+                    indexName:
+                      description: Its name.
+                      maxLength: 255
+                      minLength: 3
+                      pattern: ^[a-zA-Z0-9_.-]+$
+                      type: string
+                    projection:
+                      description: Which other attributes it holds.
+                      properties:
+                        nonKeyAttributes:
+                          description: Those, with INCLUDE and only then.
+                          items:
+                            maxLength: 255
+                            minLength: 1
+                            type: string
+                          maxItems: 20
+                          minItems: 1
+                          type: array
+                        projectionType:
+                          description: All, none, or those that are named.
+                          enum:
+                          - ALL
+                          - KEYS_ONLY
+                          - INCLUDE
+                          type: string
+                      required:
+                      - projectionType
+                      type: object
+                    searchSchema:
+                      description: "The attributes that a search may have conditions on: up to one HASH, and up to 18 inline filters."
+                      items:
+                        description: An attribute that a search may have conditions on.
+                        properties:
+                          attributeName:
+                            description: The attribute's name.
+                            maxLength: 255
+                            minLength: 1
+                            type: string
+                          searchSchemaElementType:
+                            description: >-
+                              Each search names one value of the HASH. Conditions on an INLINE_FILTER are
+                              optional.
+                            enum:
+                            - HASH
+                            - INLINE_FILTER
+                            type: string
+                        required:
+                        - attributeName
+                        - searchSchemaElementType
+                        type: object
+                      maxItems: 19
+                      type: array
+                    vectorAttribute:
+                      description: >-
+                        The attribute with the vector, a list of numbers. It is not in
+                        `attributeDefinitions`.
+                      properties:
+                        attributeName:
+                          description: The attribute's name.
+                          maxLength: 255
+                          minLength: 1
+                          type: string
+                      required:
+                      - attributeName
+                      type: object
+                  required:
+                  - dimensions
+                  - distanceFunction
+                  - indexName
+                  - projection
+                  - vectorAttribute
+                  type: object
+                maxItems: 5
+                type: array
             required:
             - attributeDefinitions
             - keySchema
@@ -993,6 +1087,27 @@ spec:
               tableStatus:
                 description: The status of the table, as in DescribeTable.
                 type: string
+              vectorIndexes:
+                description: Its vector indexes.
+                items:
+                  description: A global secondary index of a table.
+                  properties:
+                    indexName:
+                      description: Its name.
+                      type: string
+                    indexStatus:
+                      description: CREATING, or ACTIVE once it can be read.
+                      type: string
+                    partitionsLeft:
+                      description: How many partitions of the table may have items that it still lacks.
+                      format: int64
+                      type: integer
+                  required:
+                  - indexName
+                  - indexStatus
+                  - partitionsLeft
+                  type: object
+                type: array
             type: object
         required:
         - spec
@@ -1044,8 +1159,18 @@ spec:
             self.spec.attributeDefinitions.all(d, self.spec.keySchema.exists(k,
             k.attributeName == d.attributeName) || (has(self.spec.localSecondaryIndexes) &&
             self.spec.localSecondaryIndexes.exists(i, i.keySchema.exists(k, k.attributeName ==
+            d.attributeName))) || (has(self.spec.vectorIndexes) && self.spec.vectorIndexes.exists(i,
+            has(i.searchSchema) && i.searchSchema.exists(k, k.attributeName ==
             d.attributeName))) || (has(self.spec.globalSecondaryIndexes) &&
             self.spec.globalSecondaryIndexes.exists(i, i.keySchema.exists(k, k.attributeName == d.attributeName))))
+        - fieldPath: .spec.vectorIndexes
+          message: vector indexes require billingMode PAY_PER_REQUEST
+          rule: "!has(self.spec.vectorIndexes) || self.spec.vectorIndexes.size() == 0 || (has(self.spec.billingMode) && self.spec.billingMode == 'PAY_PER_REQUEST')"
+        - fieldPath: .spec.vectorIndexes
+          message: >-
+            define each attribute of a search schema in attributeDefinitions, and not that
+            of the vector
+          rule: "!has(self.spec.vectorIndexes) || self.spec.vectorIndexes.all(i, !self.spec.attributeDefinitions.exists(d, d.attributeName == i.vectorAttribute.attributeName) && (!has(i.searchSchema) || i.searchSchema.all(k, self.spec.attributeDefinitions.exists(d, d.attributeName == k.attributeName))))"
         - fieldPath: .spec.localSecondaryIndexes
           message: "localSecondaryIndexes cannot be changed: make another Table"
           rule: >-
