@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use stator_e2e::client::make_table;
 use stator_e2e::cluster::Cluster;
 use stator_e2e::random::{Random, seed};
+use stator_e2e::regions::{Security, World};
 use stator_e2e::run::evidence;
 use stator_e2e::tap::with_body;
 use stator_e2e::wait::until_ok;
@@ -249,4 +250,30 @@ async fn an_index_that_does_not_fit_is_scanned_and_its_task_says_what_to_do() {
     .await;
     let (recall, bytes) = rig.recall(&rig.cluster.clients(), 50).await;
     assert!(recall > 0.99 && bytes > 3_000.0 * 48.0, "{recall} after {bytes} bytes");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_in_another_region_builds_the_index_too() {
+    let mut world = World::start(&[1, 1], Security::Plain).await;
+    let [table, replica] = world.global_table("docs").await;
+    let item = json!({"TableName": "docs", "Item": {"k": {"S": "a"}, "v": {"L": list(&[3.0])}}});
+    with_body(&table.client, item).put_item().table_name("docs").send().await.unwrap();
+    let index = json!({
+        "IndexName": "near",
+        "VectorAttribute": {"AttributeName": "v"},
+        "Dimensions": 1,
+        "DistanceFunction": "DOT_PRODUCT",
+        "Projection": {"ProjectionType": "ALL"},
+    });
+    table.update(json!({"VectorIndexUpdates": [{"Create": index}]})).await.unwrap();
+    let body =
+        json!({"TableName": "docs", "IndexName": "near", "TopK": 5, "SearchVector": list(&[2.0])});
+    until_ok(LIMIT / 10, async || {
+        let search = with_body(&replica.client, body.clone()).search_vectors().table_name("docs");
+        let answer = search.send().await.map_err(|it| format!("{it:?}"))?;
+        let scores: Vec<_> = answer.search_results().iter().map(|it| it.score).collect();
+        (scores == [6.0]).then_some(()).ok_or(format!("{scores:?}"))
+    })
+    .await;
+    world.assert_sound();
 }
