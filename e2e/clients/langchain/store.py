@@ -16,7 +16,11 @@ def until(condition):
         assert time.monotonic() < deadline
 
 
-store = DynamoDBVectorStore(table_name="texts", embedding=DeterministicFakeEmbedding(size=384), client=boto3.client("dynamodb"))
+store = DynamoDBVectorStore(
+    table_name="texts",
+    embedding=DeterministicFakeEmbedding(size=384),
+    client=boto3.client("dynamodb"),
+)
 ids = store.add_texts(TEXTS, metadatas=[{"length": len(text)} for text in TEXTS])
 until(lambda: len(store.similarity_search("any", k=100)) == len(TEXTS))
 (first, score), _ = store.similarity_search_with_score("text 7", k=2)

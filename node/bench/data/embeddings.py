@@ -29,9 +29,17 @@ def git(*arguments: str) -> str:
 
 def texts() -> list[str]:
     """Different texts of three words or more, in a fixed random order."""
-    prose = git("grep", "-h", "", "--", "*.md") + git("grep", "-hE", r"^\s*(//|# )") + git("log", "--format=%B")
-    clauses = (re.findall(r"[a-z']+", clause) for clause in re.split(r"[.,:;] |[|\n]", prose.lower()))
-    return random.Random(1).sample(sorted({" ".join(words[:40]) for words in clauses if len(words) > 2}), COUNT)
+    prose = (
+        git("grep", "-h", "", "--", "*.md")
+        + git("grep", "-hE", r"^\s*(//|# )")
+        + git("log", "--format=%B")
+    )
+    clauses = (
+        re.findall(r"[a-z']+", clause) for clause in re.split(r"[.,:;] |[|\n]", prose.lower())
+    )
+    return random.Random(1).sample(
+        sorted({" ".join(words[:40]) for words in clauses if len(words) > 2}), COUNT
+    )
 
 
 def main() -> None:
@@ -44,8 +52,10 @@ def main() -> None:
     for start in range(0, COUNT, BATCH):
         rows, batch = zip(*by_length[start : start + BATCH], strict=True)
         tokens = tokenizer.encode_batch(list(batch))
-        ids, mask = np.array([it.ids for it in tokens]), np.array([it.attention_mask for it in tokens])
-        states = model.run(None, {"input_ids": ids, "attention_mask": mask, "token_type_ids": ids * 0})[0]
+        ids = np.array([it.ids for it in tokens])
+        mask = np.array([it.attention_mask for it in tokens])
+        inputs = {"input_ids": ids, "attention_mask": mask, "token_type_ids": ids * 0}
+        states = model.run(None, inputs)[0]
         sums = (states * mask[:, :, None]).sum(axis=1)
         vectors[list(rows)] = sums / np.linalg.norm(sums, axis=1, keepdims=True)
         print(f"\r{start + BATCH} of {COUNT}", end="", file=sys.stderr)
