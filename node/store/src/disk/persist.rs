@@ -18,8 +18,11 @@ use super::sealed::Note;
 use super::search::Search;
 use crate::{Error, Result, journal};
 
+/// Fewer dirty bytes delay no sync by much, and to write them out costs a commit of the file system.
+const WRITE_OUT_FROM: u64 = 512 << 10;
+
 /// Makes the store durable, step by step. The server owns the thread and the clock: it calls
-/// [`Persister::write_out`] every 50 ms or 4 MiB, and [`Persister::persist_step`] once a second or
+/// [`Persister::write_out`] every 50 ms, and [`Persister::persist_step`] once a second or
 /// when a segment of the Raft log waits for it.
 ///
 /// Keeps the store open until it is dropped.
@@ -32,6 +35,8 @@ pub struct Persister {
     poisoned: Arc<AtomicBool>,
     memory: Bound,
     newest: Option<File>,
+    /// The size of the memtables at the last write-out. They grow as the journal does, and a flush only brings the next one forward.
+    written_out_at: u64,
 }
 
 impl Persister {
@@ -45,19 +50,29 @@ impl Persister {
             poisoned: Arc::clone(&engine.poisoned),
             memory: engine.memory,
             newest: None,
+            written_out_at: 0,
         }
     }
 
-    /// Writes the journal's dirty pages out. Says nothing about durability: the last bytes of the
+    /// Writes the journal's dirty pages out, if there are many. Says nothing about durability: the last bytes of the
     /// journal may still be in a buffer of fjall. Also seals the largest memtable where memory is
     /// over its bound: when writes wait for memory, no commit does it.
     ///
     /// # Errors
     /// [`Error::Poisoned`] if the disk refused; the same then holds for every write.
     pub fn write_out(&mut self) -> Result<()> {
-        if let Err(error) = self.newest_journal()?.sync_data() {
-            return Err(self.poison(error.into()));
+        if self.db.write_buffer_size().abs_diff(self.written_out_at) >= WRITE_OUT_FROM {
+            self.sync_journal()?;
         }
+        self.relieve_memory()
+    }
+
+    fn sync_journal(&mut self) -> Result<()> {
+        self.written_out_at = self.db.write_buffer_size();
+        self.newest_journal()?.sync_data().map_err(|error| self.poison(error.into()))
+    }
+
+    fn relieve_memory(&self) -> Result<()> {
         let relieved = self.memory.relieve(&self.db, &self.keyspaces);
         relieved.map_err(|failure| self.poison(failure))
     }
@@ -73,7 +88,8 @@ impl Persister {
         }
         // A newer one may have been begun since.
         self.newest = None;
-        self.write_out()?;
+        self.sync_journal()?;
+        self.relieve_memory()?;
         self.db.persist(PersistMode::SyncData).map_err(|failure| self.poison(failure))?;
         self.note.refresh()
     }
