@@ -23,8 +23,6 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use self::schedule::{Class, Help, Schedule, Step};
 use crate::clock;
 
-/// How often the watchdog looks for blocked threads, while there is work.
-const WATCH_EVERY: Duration = Duration::from_millis(5);
 /// How long a task may take to return once the executor ends.
 const END_TIME: Duration = Duration::from_secs(1);
 /// The core and the applier.
@@ -237,10 +235,13 @@ impl Shared {
         loop {
             let woken =
                 self.watchdog.wait_while(self.lock(), |it| !it.is_watched() && !it.has_ended());
-            if woken.unwrap_or_else(PoisonError::into_inner).has_ended() {
+            let schedule = woken.unwrap_or_else(PoisonError::into_inner);
+            if schedule.has_ended() {
                 return;
             }
-            thread::park_timeout(WATCH_EVERY);
+            let interval = schedule.watch_interval();
+            drop(schedule);
+            thread::park_timeout(interval);
             let now = clock::running();
             self.change(|schedule| schedule.watch(now));
         }
@@ -275,7 +276,7 @@ mod tests {
         tasks.push(executor.spawn_vital(block()));
         (0..4).for_each(|_| assert_eq!(reports.recv_timeout(PATIENCE), Ok("blocks")));
         tasks.push(executor.spawn_vital(async move {
-            sleep(4 * WATCH_EVERY).await;
+            sleep(4 * schedule::WATCH_OFTEN).await;
             report.send("ticks").unwrap();
         }));
         assert_eq!(reports.recv_timeout(PATIENCE), Ok("ticks"));
@@ -294,7 +295,7 @@ mod tests {
         });
         let (report, reports) = mpsc::channel();
         let _other = executor.spawn(async move {
-            sleep(WATCH_EVERY).await;
+            sleep(schedule::WATCH_OFTEN).await;
             report.send(())
         });
         assert_eq!(reports.recv_timeout(PATIENCE), Ok(()));

@@ -11,6 +11,11 @@ const BACKLOG: Duration = Duration::from_micros(200);
 const ROUND: Duration = Duration::from_micros(500);
 /// If no task has begun for so long, the threads at work count as blocked.
 const STALL: Duration = Duration::from_millis(1);
+/// How often the watchdog looks after it has found a blocked thread, and how seldom while it finds none.
+pub(super) const WATCH_OFTEN: Duration = Duration::from_millis(5);
+const WATCH_SELDOM: Duration = Duration::from_millis(20);
+/// For so long after that it looks often.
+const ALERT_TIME: Duration = Duration::from_millis(200);
 /// The typical time of a task is an average of about so many.
 const SAMPLES: u32 = 32;
 
@@ -75,6 +80,7 @@ pub(super) struct Schedule<T> {
     is_watched: bool,
     /// When the watchdog last looked.
     watched: Duration,
+    alert_until: Duration,
     has_ended: bool,
 }
 
@@ -93,6 +99,7 @@ impl<T> Schedule<T> {
             began: Duration::ZERO,
             is_watched: false,
             watched: Duration::ZERO,
+            alert_until: Duration::ZERO,
             has_ended: false,
         }
     }
@@ -188,7 +195,16 @@ impl<T> Schedule<T> {
     pub(super) fn watch(&mut self, now: Duration) -> Option<Help> {
         self.is_watched = self.working > 0 || self.began >= self.watched;
         self.watched = now;
-        if self.working > 0 && now >= self.began + STALL { self.relieve() } else { None }
+        if self.working == 0 || now < self.began + STALL {
+            return None;
+        }
+        self.alert_until = now + ALERT_TIME;
+        self.relieve()
+    }
+
+    /// How long the watchdog waits before it looks again.
+    pub(super) fn watch_interval(&self) -> Duration {
+        if self.watched < self.alert_until { WATCH_OFTEN } else { WATCH_SELDOM }
     }
 
     pub(super) const fn is_watched(&self) -> bool {
@@ -305,5 +321,19 @@ mod tests {
         schedule.ran(Request, 2 * STALL);
         assert!(schedule.watch(3 * STALL).is_none());
         assert!(!schedule.is_watched());
+    }
+
+    #[test]
+    fn the_watchdog_looks_often_only_after_a_thread_was_blocked() {
+        let mut schedule = waiting("a", SHORT);
+        schedule.next(SHORT);
+        schedule.watch(2 * SHORT);
+        assert_eq!(schedule.watch_interval(), WATCH_SELDOM);
+        schedule.watch(2 * STALL);
+        schedule.ran(Request, 2 * STALL);
+        schedule.watch(ALERT_TIME);
+        assert_eq!(schedule.watch_interval(), WATCH_OFTEN);
+        schedule.watch(2 * STALL + ALERT_TIME);
+        assert_eq!(schedule.watch_interval(), WATCH_SELDOM);
     }
 }
