@@ -100,6 +100,12 @@ pub fn run(bench: &Bench) -> Result<()> {
     let (cluster, rounds) = (bench.cluster_on_both("train")?, ROUNDS / 4);
     let address = cluster.nodes().first().expect("a cluster has nodes").address();
     ask(address, rounds, rounds)?;
+    // Clients ask any node, so most of their requests are forwarded or read at a follower.
+    for node in cluster.nodes() {
+        let fleet = |first| Fleet::open(node.address(), CONNECTIONS, first);
+        fleet(0)?.closed(Until::Requests(20 * rounds), &Gets { keys: rounds })?;
+        fleet(rounds)?.closed(Until::Requests(10 * rounds), &NewItems)?;
+    }
     let sidecar = bench.sidecar(address)?;
     let cached = Call("GetItem", r#""TableName":"bench","Key":{"pk":PK}"#);
     Fleet::open(sidecar.address(), CONNECTIONS, 0)?.closed(Until::Requests(ROUNDS), &cached)?;
