@@ -11,6 +11,7 @@
 //! Each part of [`Core`] is a module with its own data. Methods of `Core` itself pass on what concerns several parts.
 
 mod clocks;
+mod deferral;
 mod factory;
 mod gathering;
 mod log;
@@ -43,6 +44,7 @@ use crate::message::{PeerBatches, PeerMessage};
 pub use self::clocks::Ahead;
 pub(crate) use self::to_compare::ToCompare;
 use clocks::Clocks;
+use deferral::Deferral;
 use factory::ReplicaFactory;
 use gathering::Gathering;
 use log::LogTasks;
@@ -70,6 +72,7 @@ pub struct Core {
     factory: ReplicaFactory,
     log: LogTasks,
     gathering: Gathering,
+    deferral: Deferral,
     /// What goes to peers with the next flush that the log has room for.
     to_peers: PeerBatches,
     /// What else goes out with the next flush.
@@ -130,7 +133,7 @@ impl Core {
     /// # Errors
     /// If a group cannot go on: the process must end.
     pub fn flush(&mut self, now: Now) -> Result<Output, Error> {
-        let ticked = self.replicas.ticked();
+        let (ticked, given) = (self.replicas.ticked(), now);
         let now = if planted!(LeaseByStoppedClock) { Now { running: ticked, ..now } } else { now };
         if self.log.has_room() {
             self.open_children(now.running)?;
@@ -145,6 +148,7 @@ impl Core {
             self.output.log = self.collect(now)?;
             self.output.send = std::mem::take(&mut self.to_peers).close(now.wall);
         }
+        self.deferral.sift(&mut self.output.send, &self.replicas, given);
         self.output.publish = self.picture.publish(&self.replicas, &self.neighbours, &self.clocks);
         Ok(std::mem::take(&mut self.output))
     }
@@ -158,6 +162,11 @@ impl Core {
     /// When to flush if no event comes before: writes wait for more until then.
     pub fn gathers_until(&self) -> Option<Duration> {
         self.gathering.until().filter(|_| self.log.has_room())
+    }
+
+    /// When to flush if no event comes before: appends that no commit needs wait until then.
+    pub fn defers_until(&self) -> Option<Duration> {
+        self.deferral.until()
     }
 
     /// What change logs may come to.
@@ -202,6 +211,7 @@ impl Core {
             self.incoming(from, at, answer.group, Incoming::HeartbeatAnswer(answer));
         }
         for message in message.raft {
+            self.deferral.received(from, &message, at);
             self.incoming(from, at, message.group, Incoming::Raft(message));
         }
         for partition in message.ready {

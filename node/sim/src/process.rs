@@ -337,7 +337,12 @@ impl Process {
     /// Whether `actor` has something to do.
     pub fn is_enabled(&self, actor: Actor, now: Duration) -> bool {
         match actor {
-            Actor::Core => !self.flushed || !self.events.is_empty() || self.core.has_more(),
+            Actor::Core => {
+                !self.flushed
+                    || !self.events.is_empty()
+                    || self.core.has_more()
+                    || self.core.defers_until().is_some_and(|at| now >= at)
+            }
             Actor::Log => !self.log_tasks.is_empty(),
             Actor::Mark => {
                 self.unmarked && self.log_tasks.is_empty() && now >= self.logged_at + IDLE_MARK
@@ -361,7 +366,8 @@ impl Process {
         let never = Duration::MAX;
         let mark = if self.unmarked { self.logged_at + IDLE_MARK } else { never };
         let tick = if self.core.wants_ticks() { self.ticked_at + TICK } else { never };
-        self.persist_at.min(self.reclaim_at).min(self.upkeep_at).min(mark).min(tick)
+        let core = tick.min(self.core.defers_until().unwrap_or(never));
+        self.persist_at.min(self.reclaim_at).min(self.upkeep_at).min(mark).min(core)
     }
 
     /// Plans how it dies; or that it does not.

@@ -17,6 +17,7 @@ use stator_store::state::PartitionState;
 use stator_store::{Engine, keys};
 
 use super::clocks::Clocks;
+use super::deferral::Deferral;
 use super::factory::ReplicaFactory;
 use super::gathering::Gathering;
 use super::log::LogTasks;
@@ -184,6 +185,7 @@ impl Core {
             factory: ReplicaFactory::new(recovered.start, settings, start.changes),
             log: LogTasks::new(recovered.destroyed),
             gathering: Gathering::default(),
+            deferral: Deferral::default(),
             to_peers: PeerBatches::default(),
             output: Output { drop: unused, ..Output::default() },
             picture: Picture::new(),

@@ -28,6 +28,8 @@ pub(super) struct Leadership {
     /// The next leader, once all that is under way here is answered. Raft would hand over at once, and what others then
     /// commit could not be reported to the callers that wait for it here.
     transfer_to: Option<ReplicaId>,
+    /// What was applied at the last two ticks, the earlier one first.
+    applied_at_ticks: [u64; 2],
     /// Members may not be those that are wanted. So it begins: the leader before may have left a change half done.
     pub(super) is_unaligned: bool,
     /// The entry that was proposed to split the partition, and its border, until it is committed.
@@ -54,6 +56,7 @@ impl Leadership {
             stage: Stage::Elected(first),
             since: Duration::ZERO,
             transfer_to: None,
+            applied_at_ticks: [u64::MAX; 2],
             is_unaligned: true,
             split: None,
             proofs: Proofs::after(round),
@@ -97,6 +100,16 @@ impl Leadership {
     /// Whether it has served for this long, and did not try to hand over meanwhile.
     pub(super) fn has_served_for(&self, time: Duration, now: Duration) -> bool {
         now >= self.since + time
+    }
+
+    /// A tick finds the log applied up to this index.
+    pub(super) const fn tick(&mut self, applied: u64) {
+        self.applied_at_ticks = [self.applied_at_ticks[1], applied];
+    }
+
+    /// What was applied at the tick before the last one; [`u64::MAX`] if it did not lead then.
+    pub(super) const fn applied_a_tick_ago(&self) -> u64 {
+        self.applied_at_ticks[0]
     }
 
     /// Evaluates nothing more, and hands over once all is answered.

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft::StateRole;
 use raft::prelude::Message;
-use stator_model::{NodeId, ReplicaId, planted};
+use raft::{ProgressState, StateRole};
+use stator_model::{NodeId, PartitionId, ReplicaId, planted};
 
 use super::wire::{self, Beat, Outgoing, Own};
 use super::{Group, Leadership};
@@ -32,9 +32,39 @@ impl Group {
     /// its way would be for nothing. The caller has to know that its node is there: raft forgets that once a second,
     /// which may always be just before this is asked.
     pub(crate) fn may_give_way(&self, to: ReplicaId, tenure: Duration, now: Duration) -> bool {
-        let has_served = self.serving().is_some_and(|it| it.has_served_for(tenure, now));
-        let is_able = self.has_applied_entries(to) && !self.is_known_damaged(to);
-        has_served && !self.is_handing_over() && !self.is_sending() && is_able
+        let Some(leadership) = self.serving() else { return false };
+        // Under steady writes, a follower that no commit waits for is always a little behind.
+        let keeps_up = self
+            .raft
+            .raft
+            .prs()
+            .get(to.get())
+            .is_some_and(|it| it.matched >= leadership.applied_a_tick_ago());
+        let is_able = (keeps_up || self.has_applied_entries(to)) && !self.is_known_damaged(to);
+        leadership.has_served_for(tenure, now)
+            && !self.is_handing_over()
+            && !self.is_sending()
+            && is_able
+    }
+
+    /// How long the fastest quorum takes to answer an append, by the round trips to the nodes. `None` if more than commits waits for
+    /// the followers: clients do for those of the catalog, and so does a change of members or of the leader, or a repair.
+    pub(crate) fn quorum_time(
+        &self,
+        round_trip: impl Fn(NodeId) -> Option<Duration>,
+    ) -> Option<Duration> {
+        let is_changing = self.is_unaligned() || self.has_damage() || self.is_rebuilding();
+        if self.partition == PartitionId::CATALOG || !self.may_evaluate() || is_changing {
+            return None;
+        }
+        let members = self.raft.raft.prs();
+        let voters = || members.iter().filter(|(id, _)| members.conf().voters().contains(**id));
+        let followers = voters()
+            .filter(|(id, it)| **id != self.replica.get() && it.state == ProgressState::Replicate);
+        let mut times: Vec<_> =
+            followers.filter_map(|(id, _)| round_trip(self.nodes.of(*id)?)).collect();
+        times.sort_unstable();
+        times.get((voters().count() / 2).checked_sub(1)?).copied()
     }
 
     /// Whether a member is there and has so much of the log that it may be counted on.

@@ -12,6 +12,7 @@ mod trio;
 mod archive;
 mod batches;
 mod clocks;
+mod deferral;
 mod deleted;
 mod evaluation;
 mod expiry;
