@@ -124,6 +124,44 @@ async fn a_cutover_fails_for_differences_repairs_them_and_goes_on_after_a_refusa
 }
 
 #[tokio::test]
+async fn a_vector_index_moves_with_its_table_and_is_in_its_manifest() {
+    let mut settings = stream("NEW_IMAGE");
+    settings["VectorIndexes"] = json!([{
+        "IndexName": "near", "VectorAttribute": {"AttributeName": "vector"}, "Dimensions": 2, "DistanceFunction": "EUCLIDEAN",
+        "SearchSchema": [{"AttributeName": "sk", "SearchSchemaElementType": "INLINE_FILTER"}], "Projection": {"ProjectionType": "KEYS_ONLY"},
+    }]);
+    let Setup { database: _database, api, tool, sides } = setup(settings.clone(), 0).await;
+    let vector = |number: u64| json!([{"N": "1"}, {"N": number.to_string()}]);
+    for number in 0..10 {
+        let mut item = key(number);
+        item["vector"] = json!({"L": vector(number)});
+        api.call("PutItem", "orders", json!({"Item": item})).await;
+    }
+    tool.exits(0, &format!("migrate plan {sides} orders=copy"), "").await;
+    let _process = tool.following(&format!("migrate run {sides} orders=copy")).await;
+    tool.exits(0, "migrate cutover --quiet-period 0s", "Writers may go on").await;
+    eventually("the nearest item", LIMIT, async || {
+        let search = json!({"IndexName": "near", "SearchVector": vector(7), "TopK": 1});
+        (api.call("SearchVectors", "copy", search).await["SearchResults"][0]["Item"] == key(7))
+            .then_some(())
+    })
+    .await;
+
+    let mut site = Site::in_memory();
+    site.add_argument(format!(
+        "--manifests={}",
+        tool.path("stator-migration/tables.yaml").display()
+    ));
+    let declared = site.start().await;
+    for api in [api, Api::new(declared.endpoint())] {
+        let table = api.active("copy").await;
+        for (name, value) in settings["VectorIndexes"][0].as_object().unwrap() {
+            assert_eq!(&table["VectorIndexes"][0][name], value);
+        }
+    }
+}
+
+#[tokio::test]
 async fn expiry_at_the_source_does_not_fail_a_cutover() {
     let Setup { database: _database, api, tool, sides } = setup(stream("NEW_IMAGE"), 0).await;
     api.enable_ttl("orders").await;

@@ -106,6 +106,26 @@ fn create_table_describe_table_and_ack_give_the_same_spec() {
 }
 
 #[test]
+fn a_described_vector_index_keeps_its_settings_and_loses_its_state() {
+    let described = convert(
+        &format!(
+            r#"{{"Table": {{"TableName": "orders", {KEYS}, "VectorIndexes": [{{"IndexName": "near", "IndexStatus": "ACTIVE", "ItemCount": 7,
+            "VectorAttribute": {{"AttributeName": "vector"}}, "Dimensions": 2, "DistanceFunction": "COSINE", "Projection": {{"ProjectionType": "ALL"}},
+            "SearchSchema": [{{"AttributeName": "id", "SearchSchemaElementType": "HASH"}}]}}]}}}}"#
+        ),
+        "",
+    );
+    assert_eq!(
+        manifests(&described)[0]["spec"]["vectorIndexes"],
+        json!([{
+            "indexName": "near", "vectorAttribute": {"attributeName": "vector"}, "dimensions": 2, "distanceFunction": "COSINE",
+            "projection": {"projectionType": "ALL"}, "searchSchema": [{"attributeName": "id", "searchSchemaElementType": "HASH"}],
+        }])
+    );
+    assert_eq!(lines(&described.notes), "");
+}
+
+#[test]
 fn a_model_has_the_items_of_its_table_and_of_its_facets() {
     let saved = format!(
         "\u{feff}{}",
