@@ -83,7 +83,7 @@ fn short(record: &Record) -> String {
 
 // Rule: streams.views, streams.no-change
 #[tokio::test]
-async fn each_write_is_told_in_the_view_that_was_chosen_and_still_is_after_a_kill() {
+async fn each_write_is_recorded_in_the_view_that_was_chosen_and_still_is_after_a_kill() {
     let site = Site::new();
     let node = site.start().await;
     let views = [
@@ -191,6 +191,8 @@ const COUNTERS: u64 = 6;
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Records between two failures.
 const BETWEEN: usize = 200;
+/// The range around one counter can be halved only as often as its hash has bits.
+const SPLITS: usize = 32;
 
 /// Counts an item up until `end` is set, and returns how often that was acknowledged.
 async fn count_up(client: Client, key: u64, end: Arc<AtomicBool>) -> u64 {
@@ -236,7 +238,7 @@ fn replay(records: &[Record]) -> BTreeMap<String, u64> {
 
 // Rule: streams.lineage, streams.records
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn consumers_are_told_each_write_once_and_in_order_whatever_dies() {
+async fn consumers_get_each_write_once_and_in_order_whatever_dies() {
     let mut cluster = Cluster::start_configured(NODES, SHARD_AGE).await;
     let client = cluster.retrying_client();
     let arn = make_streamed_table(&client, "Counters", StreamViewType::NewAndOldImages).await;
@@ -249,9 +251,11 @@ async fn consumers_are_told_each_write_once_and_in_order_whatever_dies() {
         cluster.addresses().iter().map(|address| format!("http://{address}")).collect();
     let mut consumer = Consumer::new(&endpoints, &arn);
     let failures = usize::try_from(cases(3)).expect("there are few");
-    for at in (0..cluster.size()).cycle().take(failures) {
+    for (round, at) in (0..cluster.size()).cycle().take(failures).enumerate() {
         consumer.until(consumer.records().len() + BETWEEN).await;
-        cluster.begin_split("Counters").await;
+        if round % failures.div_ceil(SPLITS) == 0 {
+            cluster.begin_split("Counters").await;
+        }
         cluster.kill(at).await;
         consumer.until(consumer.records().len() + BETWEEN).await;
         cluster.start_again(at).await;

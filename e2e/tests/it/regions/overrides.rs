@@ -8,6 +8,7 @@ use stator_e2e::regions::{REGIONS, Security, State, Table, World, items, refusal
 use stator_e2e::tap::with_body;
 
 use super::assert_has;
+use crate::encryption::keys;
 
 async fn act(
     table: &Table,
@@ -90,6 +91,40 @@ async fn a_replica_keeps_its_overrides_until_they_are_cleared_and_leaves_with_it
         member.until_replicas(&[]).await;
         assert_eq!(member.items().await, items(&[("last", "word")]));
     }
+    world.assert_sound();
+}
+
+// Rule: replica.overrides
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_with_a_mistyped_key_fails_and_is_created_again_with_the_right_one() {
+    let (_keys, configuration) = keys();
+    let encrypted = &configuration[configuration.find("encryption:").unwrap()..];
+    let mut world = World::start_configured(&[1, 1], Security::Plain, &[encrypted; 2]).await;
+    let [table, replica] = [0, 1].map(|at| world.table(at, "orders"));
+    table.create().await;
+    table.update(json!({"SSESpecification": {"Enabled": true, "SSEType": "KMS"}})).await.unwrap();
+    let create =
+        async |key: &str| act(&table, ("Create", 1), json!({"KMSMasterKeyId": key})).await.unwrap();
+
+    create("alias/paymnets").await;
+    table
+        .until_described(|it| {
+            it.replicas()[0].replica_status == Some(ReplicaStatus::CreationFailed)
+        })
+        .await;
+    assert_has(
+        table.describe().await.replicas()[0].replica_status_description().unwrap(),
+        "paymnets",
+    );
+    table.remove(1).await;
+    table.until_replicas(&[]).await;
+
+    create("alias/payments").await;
+    replica.until_replicas(&[0]).await;
+    assert_has(
+        &replica.describe().await.sse_description.unwrap().kms_master_key_arn.unwrap(),
+        "key/payments",
+    );
     world.assert_sound();
 }
 
