@@ -167,6 +167,30 @@ pub(super) fn outdated(path: &Path, format: &Format) -> Result<Vec<PathBuf>> {
     Ok(found)
 }
 
+/// Empties the manifests before those that count, so that an older copy of `current` is refused. fjall keeps them for a while, and would
+/// open one, although the journals with the rest of the keyspace are gone.
+pub(super) fn void_replaced(path: &Path) -> Result<()> {
+    for keyspace in entries(&path.join("keyspaces"))?.iter().map(fs::DirEntry::path) {
+        // It has just been replaced, and the next call finds the new one. Damage is for the next start to name.
+        let Ok((current, _)) = manifest(&keyspace) else { continue };
+        for file in entries(&keyspace)?.iter().map(fs::DirEntry::path) {
+            let is_older =
+                manifest_number(&file).is_some_and(|it| Some(it) < manifest_number(&current));
+            if is_older && file.metadata().is_ok_and(|it| it.len() > 0) {
+                // IMPORTANT: else a power loss could bring back the `current` that names it.
+                super::open::sync_directory(&keyspace)?;
+                // fjall fails if a manifest is gone between its look and its removal.
+                remove(&file, |file| File::options().write(true).open(file)?.set_len(0))?;
+            }
+        }
+    }
+    Ok(())
+}
+
+fn manifest_number(file: &Path) -> Option<u64> {
+    file.file_name()?.to_str()?.strip_prefix('v')?.parse().ok()
+}
+
 fn is_manifest(file: &fs::DirEntry) -> bool {
     file.file_name().to_string_lossy().starts_with('v')
 }

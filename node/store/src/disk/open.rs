@@ -86,7 +86,7 @@ fn sync_keyspaces(path: &Path) -> Result<()> {
     sync_directory(&path.join("keyspaces"))
 }
 
-fn sync_directory(path: &Path) -> Result<()> {
+pub(super) fn sync_directory(path: &Path) -> Result<()> {
     File::open(path)
         .and_then(|directory| directory.sync_all())
         .map_err(|error| Error::io("syncing", path, error))

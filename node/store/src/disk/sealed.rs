@@ -45,6 +45,7 @@ pub(super) struct Note {
 impl Note {
     /// Notes these journals, which were found when the store was opened.
     pub(super) fn new(directory: &Path, found: Vec<Sealed>) -> Result<Self> {
+        format::void_replaced(directory)?;
         let noted = read(directory)?;
         if noted.as_ref().map_or(!found.is_empty(), |noted| *noted != found) {
             write(directory, &found)?;
@@ -57,6 +58,8 @@ impl Note {
         let mut sealed = self.sealed.lock().unwrap_or_else(PoisonError::into_inner);
         let mut journals = journal::list(&self.directory)?;
         journals.pop();
+        // IMPORTANT: after the journals are listed, and before the note forgets one.
+        format::void_replaced(&self.directory)?;
         let numbers = journals.iter().map(|journal| journal.number);
         if sealed.iter().map(|sealed| sealed.number).eq(numbers) {
             return Ok(());

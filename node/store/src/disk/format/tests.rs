@@ -56,3 +56,24 @@ fn the_newest_number_in_the_tables_of_a_keyspace_is_read_without_fjall() {
     assert_eq!(found, 2);
     assert!(flushed(dir.path(), META_KEYSPACE).unwrap().is_some());
 }
+
+#[test]
+fn an_older_current_is_refused_while_fjall_still_keeps_its_manifest() {
+    let dir = tempfile::tempdir().unwrap();
+    let engine = FjallEngine::open(dir.path(), Options::default()).unwrap();
+    let (keyspace, mut batch) = (&engine.keyspaces[3], Batch::new());
+    let (folder, _keeps_the_manifest) = (keyspace.path(), engine.snapshot().unwrap());
+    let (older, (replaced, _)) =
+        (fs::read(folder.join("current")).unwrap(), manifest(folder).unwrap());
+    batch.put(TabletId { keyspace: 3, prefix: 1 << 32 }, b"key", &b"value"[..]);
+    engine.commit(batch).unwrap();
+    keyspace.rotate_memtable_and_wait().unwrap();
+    let copy = tempfile::tempdir().unwrap();
+    fs::write(copy.path().join("current"), older).unwrap();
+    fs::hard_link(&replaced, copy.path().join(replaced.file_name().unwrap())).unwrap();
+    assert!(manifest(copy.path()).is_ok());
+
+    engine.persist().unwrap();
+    assert!(matches!(manifest(copy.path()), Err(Error::Damage { problem: Damage::Checksum, .. })));
+    assert!(manifest(folder).is_ok());
+}
