@@ -450,6 +450,10 @@ impl Process {
     /// # Errors
     /// If the process dies of it.
     pub fn flush_idle(&mut self, now: Now) -> Result<Option<String>, Death> {
+        // A node has a timer for that. Here the next event ends the wait.
+        if self.core.gathers_until().is_some() {
+            return Ok(None);
+        }
         let output = self.core.flush(now).map_err(|error| failed("flush the core", &error))?;
         let forgotten = format!(
             "log task: {}, apply tasks: {}, picture: {}, answers: {}, tablets to drop: {}, \

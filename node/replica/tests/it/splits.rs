@@ -81,8 +81,7 @@ fn outrun(trio: &mut Trio, leader: usize) {
         let command = trio.members[leader].put_command(&format!("more{n}"), &"x".repeat(2_000));
         if trio.members[leader].handle("tab").contains(command.location()) {
             let answer = trio.members[leader].submit(command);
-            trio.run();
-            assert!(is_done(&answer));
+            trio.until("the write is done", |_| is_done(&answer));
         }
     }
 }
