@@ -4,8 +4,9 @@ use aws_sdk_dynamodb::types::{
     ReplicaStatus, TableAutoScalingDescription, TableClass, TableDescription,
 };
 use serde_json::{Value, json};
-use stator_e2e::regions::{REGIONS, Security, State, Table, World, items, refusal};
+use stator_e2e::regions::{LIMIT, REGIONS, Security, State, Table, World, items, refusal};
 use stator_e2e::tap::with_body;
+use stator_e2e::wait::eventually;
 
 use super::assert_has;
 use crate::encryption::keys;
@@ -107,15 +108,16 @@ async fn a_replica_with_a_mistyped_key_fails_and_is_created_again_with_the_right
         async |key: &str| act(&table, ("Create", 1), json!({"KMSMasterKeyId": key})).await.unwrap();
 
     create("alias/paymnets").await;
-    table
-        .until_described(|it| {
-            it.replicas()[0].replica_status == Some(ReplicaStatus::CreationFailed)
-        })
-        .await;
-    assert_has(
-        table.describe().await.replicas()[0].replica_status_description().unwrap(),
-        "paymnets",
-    );
+    let failed = eventually("the replica to fail", LIMIT, async || {
+        table
+            .describe()
+            .await
+            .replicas?
+            .pop()
+            .filter(|it| it.replica_status == Some(ReplicaStatus::CreationFailed))
+    })
+    .await;
+    assert_has(failed.replica_status_description().unwrap(), "'alias/paymnets' does not exist");
     table.remove(1).await;
     table.until_replicas(&[]).await;
 
