@@ -121,7 +121,7 @@ async fn a_replica_with_a_mistyped_key_fails_and_is_created_again_with_the_right
     table.remove(1).await;
     table.until_replicas(&[]).await;
 
-    create("alias/payments").await;
+    create("payments").await;
     replica.until_replicas(&[0]).await;
     assert_has(
         &replica.describe().await.sse_description.unwrap().kms_master_key_arn.unwrap(),
