@@ -81,7 +81,12 @@ fn outrun(trio: &mut Trio, leader: usize) {
         let command = trio.members[leader].put_command(&format!("more{n}"), &"x".repeat(2_000));
         if trio.members[leader].handle("tab").contains(command.location()) {
             let answer = trio.members[leader].submit(command);
-            trio.until("the write is done", |_| is_done(&answer));
+            trio.run();
+            if let Some(due) = trio.members[leader].core.defers_until() {
+                trio.time = due;
+                trio.run();
+            }
+            assert!(is_done(&answer));
         }
     }
 }
