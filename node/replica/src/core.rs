@@ -159,12 +159,17 @@ impl Core {
         self.replicas.has_more() && self.log.has_room()
     }
 
-    /// When to flush if no event comes before: writes wait for more until then.
+    /// When to flush if no event comes before.
+    pub fn next_flush(&self) -> Option<Duration> {
+        self.gathers_until().into_iter().chain(self.defers_until()).min()
+    }
+
+    /// Until when writes wait for more.
     pub fn gathers_until(&self) -> Option<Duration> {
         self.gathering.until().filter(|_| self.log.has_room())
     }
 
-    /// When to flush if no event comes before: appends that no commit needs wait until then.
+    /// Until when appends wait that no commit needs.
     pub fn defers_until(&self) -> Option<Duration> {
         self.deferral.until()
     }

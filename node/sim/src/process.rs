@@ -341,7 +341,7 @@ impl Process {
                 !self.flushed
                     || !self.events.is_empty()
                     || self.core.has_more()
-                    || self.core.defers_until().is_some_and(|at| now >= at)
+                    || self.core.next_flush().is_some_and(|at| now >= at)
             }
             Actor::Log => !self.log_tasks.is_empty(),
             Actor::Mark => {
@@ -366,7 +366,7 @@ impl Process {
         let never = Duration::MAX;
         let mark = if self.unmarked { self.logged_at + IDLE_MARK } else { never };
         let tick = if self.core.wants_ticks() { self.ticked_at + TICK } else { never };
-        let core = tick.min(self.core.defers_until().unwrap_or(never));
+        let core = tick.min(self.core.next_flush().unwrap_or(never));
         self.persist_at.min(self.reclaim_at).min(self.upkeep_at).min(mark).min(core)
     }
 
@@ -450,7 +450,7 @@ impl Process {
     /// # Errors
     /// If the process dies of it.
     pub fn flush_idle(&mut self, now: Now) -> Result<Option<String>, Death> {
-        // A node has a timer for that. Here the next event ends the wait.
+        // These writes have a timer. A flush can let them go before it, because the entries that they wait for have aged.
         if self.core.gathers_until().is_some() {
             return Ok(None);
         }

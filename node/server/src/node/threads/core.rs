@@ -78,8 +78,7 @@ impl CoreLoop {
 
     /// Waits for events and takes in those that are there; `false` once the node stops.
     async fn take_in(&mut self, tick: Option<Duration>) -> bool {
-        let times = [tick, self.core.gathers_until(), self.core.defers_until()];
-        let wait = match times.into_iter().flatten().min() {
+        let wait = match tick.into_iter().chain(self.core.next_flush()).min() {
             _ if self.core.has_more() => Duration::ZERO,
             Some(due) => due.saturating_sub(clock::running()),
             None => Duration::MAX,
