@@ -31,8 +31,11 @@ impl Cluster {
     /// # Panics
     /// If it has no leader for too long.
     pub async fn a_leader(&self, table: &str, number: usize) -> usize {
+        // A member without a replica does not know the leader, so each try asks the next one.
+        let mut members = (0..self.size()).cycle();
         eventually("a leader", LIMIT, async || {
-            let partition = self.partitions(table).await.into_iter().cycle().nth(number)?;
+            let printed = self.try_admin(members.next()?, "partitions").await.ok()?;
+            let partition = of_table(&printed, table).into_iter().cycle().nth(number)?;
             let all = self.admin(0, "nodes").await;
             let node = all
                 .get("nodes")?
