@@ -29,6 +29,11 @@ pub trait Model {
 
     /// Whether the operation never changes anything. Then the search need not put it off where it fits.
     fn only_looks(&self, operation: &Self::Operation) -> bool;
+
+    /// Whether two operations are known to do the same. Of those without a return, the search tries only the first one left.
+    fn are_alike(&self, _one: &Self::Operation, _other: &Self::Operation) -> bool {
+        false
+    }
 }
 
 /// An operation and when it ran.
@@ -158,7 +163,7 @@ impl<'a, M: Model> Search<'a, M> {
                 at = self.returned;
                 continue;
             }
-            if self.done.contains(at) {
+            if self.done.contains(at) || self.has_earlier_twin(at, &call.operation) {
                 at += 1;
                 continue;
             }
@@ -173,6 +178,13 @@ impl<'a, M: Model> Search<'a, M> {
             at += 1;
         }
         None
+    }
+
+    /// Whether an operation without a return is like an earlier one that is not ordered yet. That one fits wherever this one does.
+    fn has_earlier_twin(&self, at: usize, operation: &M::Operation) -> bool {
+        let left = (self.returned..at).filter(|other| !self.done.contains(*other));
+        left.filter_map(|other| self.calls.get(other))
+            .any(|(_, other)| self.model.are_alike(&other.operation, operation))
     }
 
     fn first_open(&self) -> usize {

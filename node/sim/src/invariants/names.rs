@@ -197,6 +197,11 @@ impl Model for Name {
         }
     }
 
+    fn are_alike(&self, one: &NameOperation, other: &NameOperation) -> bool {
+        use NameOperation::Updated;
+        matches!((one, other), (Updated(None, one), Updated(None, other)) if one == other)
+    }
+
     /// A look shows what a name has become by itself.
     fn only_looks(&self, _operation: &NameOperation) -> bool {
         false
