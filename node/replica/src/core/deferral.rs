@@ -1,6 +1,6 @@
 //! Sends entries in batches to the followers that a commit does not need (ADR 48).
 //!
-//! It delays appends, as a network can, and joins those that follow each other into one that raft could have made itself.
+//! It only delays appends, and keeps their order. So it can do nothing to Raft that a network cannot.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -56,25 +56,6 @@ fn last_entry(message: &RaftMessage) -> Option<LastEntry> {
 /// These are of groups that the other node leads, and overtake what waits.
 const fn is_answer(message: &RaftMessage) -> bool {
     matches!(message.body, Some(Body::AppendAnswer(_)))
-}
-
-/// Makes one append of each run of appends in a group, so that the follower takes one step and sends one answer.
-fn joined(messages: impl Iterator<Item = RaftMessage>) -> Vec<RaftMessage> {
-    let mut joined: Vec<RaftMessage> = Vec::new();
-    for mut next in messages {
-        if let Some(last) = joined.iter_mut().rfind(|it| it.group == next.group)
-            && (last.to, last.from, last.term) == (next.to, next.from, next.term)
-            && let (Some(Body::Append(last)), Some(Body::Append(next))) =
-                (&mut last.body, &mut next.body)
-            && last.index + last.entries.len() as u64 == next.index
-        {
-            last.entries.append(&mut next.entries);
-            last.commit = next.commit;
-        } else {
-            joined.push(next);
-        }
-    }
-    joined
 }
 
 impl Deferral {
@@ -168,7 +149,7 @@ impl Follower {
 
     /// Puts all that waits at the start of a message that leaves now.
     fn send_with(&mut self, message: &mut PeerMessage, now: Duration) {
-        message.raft.splice(..0, joined(self.waiting.drain(..)));
+        message.raft.splice(..0, self.waiting.drain(..));
         self.uncommitted.clear();
         self.bytes = 0;
         let Some(entry) = message.raft.iter().rev().find_map(last_entry) else { return };
@@ -187,35 +168,5 @@ impl Follower {
     fn due(&self) -> Option<Duration> {
         let commits = self.uncommitted.iter().map(|(_, by)| *by);
         (!self.waiting.is_empty()).then(|| commits.fold(self.sent_at + LONGEST_WAIT, Duration::min))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::ops::Range;
-
-    use super::*;
-    use crate::message::{Append, AppendedEntry};
-
-    fn append(group: u64, term: u64, entries: Range<u8>) -> RaftMessage {
-        let (index, commit) = (u64::from(entries.start) - 1, u64::from(entries.end) - 2);
-        let entry = |it| AppendedEntry { term: 1, data: vec![it].into(), changes_members: false };
-        let append = Append { index, log_term: 1, commit, entries: entries.map(entry).collect() };
-        RaftMessage { group, to: 2, from: 1, term, body: Some(Body::Append(append)) }
-    }
-
-    #[test]
-    fn the_appends_of_each_group_are_joined_with_the_last_commit() {
-        let sent = [append(7, 1, 3..5), append(8, 1, 5..6), append(7, 1, 5..6), append(7, 1, 6..9)];
-        assert_eq!(joined(sent.into_iter()), [append(7, 1, 3..9), append(8, 1, 5..6)]);
-    }
-
-    #[test]
-    fn no_append_is_joined_over_a_gap_a_repeat_a_term_or_to_another_replica() {
-        let elsewhere = RaftMessage { to: 3, ..append(7, 1, 5..6) };
-        for next in [append(7, 1, 6..7), append(7, 1, 4..6), append(7, 2, 5..6), elsewhere] {
-            let sent = [append(7, 1, 3..5), next];
-            assert_eq!(joined(sent.clone().into_iter()), sent);
-        }
     }
 }
