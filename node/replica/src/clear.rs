@@ -62,10 +62,6 @@ impl Clearing {
         if !batch.is_empty() {
             return engine.commit(batch).map(|()| Some(self));
         }
-        if self.keeps_streams {
-            // IMPORTANT: dropped files stay gone. Else a power loss could undo the last version, and leave a replica that serves without items.
-            engine.persist()?;
-        }
         let (start, end) = keys::item_bounds(&range);
         engine.drop_deleted(tablet, (&start, &end))?;
         if self.keeps_streams {

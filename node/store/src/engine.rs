@@ -84,6 +84,7 @@ pub trait Engine: Send + Sync {
 
     /// Gives back the space of what lay from the first key up to, and without, the last one. All of that is deleted, and
     /// nothing comes there any more. Compactions give it back, too, but only while there is room for them, and late.
+    /// No crash keeps the drop and loses an earlier write to that keyspace.
     ///
     /// May take long: call it from a thread of its own.
     ///

@@ -186,7 +186,10 @@ impl Engine for MemoryEngine {
         let mut state = self.lock_to_write()?;
         let keyspace = state.keyspaces.entry(tablet.keyspace).or_default();
         let range = full_key(tablet, start)..full_key(tablet, end);
-        // For good, whatever becomes of the deletions. If something there was not deleted, readers would miss it.
+        if keyspace.durable.range(range.clone()).next().is_some() {
+            keyspace.persist();
+        }
+        // If something there was not deleted, readers miss it.
         for map in [&mut keyspace.now, &mut keyspace.durable] {
             let gone: Vec<_> = map.range(range.clone()).map(|(key, _)| key.clone()).collect();
             if !gone.is_empty() {

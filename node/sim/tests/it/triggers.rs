@@ -1,6 +1,6 @@
 //! Clusters whose tables have triggers, with targets that fail in every way.
 
-use stator_sim::{Plan, replay, run};
+use stator_sim::{Plan, replay};
 
 use crate::number;
 use crate::seeds::run_all;
@@ -19,12 +19,4 @@ fn triggering_clusters_find_nothing() {
         "evidence: simulated triggers seeds={seeds} delivered={delivered} splits={splits} violations=0"
     );
     assert!(delivered > seeds * 10 && splits > seeds, "{total:#?}");
-}
-
-/// The power failed after a replica had dropped the items of a deleted table, and before its store had synced the table's end.
-#[test]
-fn a_replica_of_a_deleted_table_never_comes_back_open_without_its_items() {
-    if let Err(failure) = run(&Plan::triggering_cluster(1_391)) {
-        panic!("{failure}");
-    }
 }

@@ -208,10 +208,14 @@ pub(super) fn drop_deleted(
     check_tablet(tablet)?;
     engine.check_poison()?;
     let bounds = (full_key(tablet, start), full_key(tablet, end));
-    if !drop_ranges(engine, tablet.keyspace, |keyspace| stretches(keyspace, &bounds))? {
+    let find = |keyspace: &Keyspace| stretches(keyspace, &bounds);
+    if find(engine.keyspace(tablet.keyspace)?).is_empty() {
         retire(engine, tablet.keyspace)?;
         return bury(engine).map(drop);
     }
+    // IMPORTANT: dropped tables stay gone, so a crash must not undo the writes that came before.
+    engine.written(engine.db.persist(PersistMode::SyncData))?;
+    drop_ranges(engine, tablet.keyspace, find)?;
     let view = engine.view();
     let mut shown = view.scan(tablet, Bound::Included(start), Bound::Excluded(end));
     loop {

@@ -3,10 +3,10 @@
 use std::collections::VecDeque;
 use std::path::Path;
 
-use stator_store::{Batch, Engine, FjallEngine, Options};
+use stator_store::{Batch, Engine, FjallEngine, MemoryEngine, Options};
 use tempfile::TempDir;
 
-use crate::support::{cases, contents, image, store, tablet, tiny, tiny_store};
+use crate::support::{cases, contents, image, put, store, tablet, tiny, tiny_store};
 
 /// SplitMix64.
 struct Random(u64);
@@ -119,6 +119,37 @@ fn files_of_what_is_deleted_go_though_nothing_else_happens() {
     let freed = before.saturating_sub(table_files(dir.path())) >> 20;
     assert!(freed >= 20, "{freed} of 50 MB are free");
     log.check(&engine);
+}
+
+/// Deletes so many records, writes one more key, and gives the space back. Nothing here asks for a sync.
+fn close(engine: &dyn Engine, records: u32) {
+    let mut batch = Batch::new();
+    (0..records).for_each(|number| batch.delete(tablet(2, 2), &number.to_be_bytes()));
+    engine.commit(batch).unwrap();
+    put(engine, tablet(2, 2), b"state", b"closed");
+    engine.drop_deleted(tablet(2, 2), (&[0; 4], &records.to_be_bytes())).unwrap();
+}
+
+fn assert_closed(engine: &dyn Engine) {
+    let found = contents(&*engine.snapshot().unwrap(), tablet(2, 2));
+    assert!(found == [(b"state".to_vec(), b"closed".to_vec())], "{} keys are left", found.len());
+}
+
+#[test]
+fn a_crash_after_a_drop_keeps_the_writes_before_it() {
+    let (dir, engine, log) = flushed();
+    close(&engine, log.next);
+    let copy = image(dir.path());
+    assert_closed(&FjallEngine::open(copy.path(), Options::default()).unwrap());
+}
+
+#[test]
+fn a_simulated_crash_after_a_drop_keeps_the_writes_before_it() {
+    let engine = MemoryEngine::new();
+    put(&engine, tablet(2, 2), &[0; 4], b"record");
+    engine.persist().unwrap();
+    close(&engine, 1);
+    (0..20).for_each(|seed| assert_closed(&engine.crash(seed)));
 }
 
 /// Bytes of all files of tables.
