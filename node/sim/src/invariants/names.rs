@@ -64,8 +64,12 @@ pub fn hold(history: &History) -> Verdict {
         let calls = prepare(calls);
         check(&Name, &calls).map_err(|stuck| {
             let call = calls.get(stuck.stuck);
+            let cause = match stuck.undecided {
+                true => "the checker gave up, so there may be no fault",
+                false => "no order explains the answers",
+            };
             let seen = format!(
-                "{name:?}: no order explains the answers; {} of {} can be ordered, then {call:?} \
+                "{name:?}: {cause}; {} of {} can be ordered, then {call:?} \
                  fits nowhere. The name's history: {calls:#?}",
                 stuck.ordered,
                 calls.len()

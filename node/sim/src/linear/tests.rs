@@ -3,7 +3,7 @@ use super::*;
 /// A register that begins empty.
 struct Register;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 enum Op {
     Write(u64),
     Read(u64),
@@ -26,6 +26,10 @@ impl Model for Register {
 
     fn only_looks(&self, operation: &Op) -> bool {
         matches!(operation, Op::Read(_))
+    }
+
+    fn are_alike(&self, one: &Op, other: &Op) -> bool {
+        one == other
     }
 }
 
@@ -85,6 +89,13 @@ fn a_search_with_too_many_orders_is_given_up() {
     assert!(is_linearizable(&calls));
 }
 
+#[test]
+fn equal_unanswered_writes_are_tried_in_one_order() {
+    let mut calls: Vec<Call<Op>> = (1..40).map(|number| lost(1, number % 2)).collect();
+    calls.push(read(3, 4, 99));
+    assert!(check(&Register, &calls).is_err_and(|stuck| !stuck.undecided));
+}
+
 /// Every order is tried: the plainest checker there is.
 fn by_trying_all(calls: &[Call<Op>], done: &mut Vec<bool>, state: u64) -> bool {
     let open = |at: &usize| !done[*at];
@@ -117,7 +128,7 @@ fn agrees_with_trying_all_orders() {
                 let returned = called + 1 + random.below(12) * 2;
                 match random.below(5) {
                     0 | 1 => write(called, returned, value + 1),
-                    2 => lost(called, value + 1),
+                    2 => lost(called, value % 2 + 1),
                     _ => read(called, returned, random.below(6)),
                 }
             })
