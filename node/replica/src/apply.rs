@@ -189,7 +189,7 @@ pub struct Applier {
     engine: Arc<dyn Engine>,
     /// By tablet too: after a snapshot a replica has another tablet, and entries for
     /// the old one must not change the new one.
-    states: HashMap<(PartitionId, TabletId), PartitionState>,
+    states: HashMap<(PartitionId, TabletId), PartitionState, ahash::RandomState>,
     lanes: Lanes,
     inherited: Inherited,
 }
@@ -224,7 +224,7 @@ impl Applier {
 
     /// An applier with other limits.
     pub fn with_limits(engine: Arc<dyn Engine>, limits: Limits) -> Self {
-        let (states, inherited) = (HashMap::new(), Inherited::default());
+        let (states, inherited) = (HashMap::default(), Inherited::default());
         Self { engine, states, lanes: Lanes::new(limits), inherited }
     }
 

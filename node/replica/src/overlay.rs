@@ -51,7 +51,7 @@ pub(crate) enum Seen<T> {
 
 /// What was written by key, private to the leader of one partition.
 pub(crate) struct Overlay<T> {
-    items: HashMap<Bytes, Slot<T>>,
+    items: HashMap<Bytes, Slot<T>, ahash::RandomState>,
     /// Writes in log order: what leaves first, once applied.
     order: VecDeque<Written>,
     weight: usize,
@@ -77,7 +77,7 @@ struct Written {
 impl<T: Clone> Overlay<T> {
     /// An overlay that knows of no write; all up to `applied` are in the store.
     pub(crate) fn new(applied: LogIndex) -> Self {
-        let (items, order) = (HashMap::new(), VecDeque::new());
+        let (items, order) = (HashMap::default(), VecDeque::new());
         Self { items, order, weight: 0, uncounted: 0, floor: applied, applied, old: applied }
     }
 

@@ -12,7 +12,7 @@ mod codec;
 mod convert;
 mod state;
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
@@ -36,7 +36,7 @@ pub struct CompressedEngine {
     /// Shared by commits. A conversion has it alone, so that it never writes over a newer value.
     writing: RwLock<()>,
     /// For each tablet that was written, the dictionary of its new values.
-    current: Mutex<HashMap<TabletId, Option<DictionaryId>>>,
+    current: Mutex<BTreeMap<TabletId, Option<DictionaryId>>>,
 }
 
 impl CompressedEngine {
@@ -50,7 +50,7 @@ impl CompressedEngine {
         }
     }
 
-    fn current(&self) -> MutexGuard<'_, HashMap<TabletId, Option<DictionaryId>>> {
+    fn current(&self) -> MutexGuard<'_, BTreeMap<TabletId, Option<DictionaryId>>> {
         self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

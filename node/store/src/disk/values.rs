@@ -2,12 +2,12 @@
 //!
 //! Reads fill it. A commit replaces the values that are here, and adds none.
 
-use std::hash::{BuildHasher, RandomState};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use ahash::RandomState;
 use fjall::Slice;
 use quick_cache::Weighter;
-use quick_cache::unsync::Cache;
+use quick_cache::unsync::{Cache, DefaultLifecycle};
 
 use crate::Result;
 
@@ -29,7 +29,7 @@ pub(super) struct ValueCache {
 }
 
 struct Shard {
-    values: Cache<Key, Slice, Weight>,
+    values: Cache<Key, Slice, Weight, RandomState>,
     /// How many of its keys were written, in the cache or not.
     writes: u64,
 }
@@ -47,7 +47,8 @@ impl ValueCache {
         let count = bytes.div_ceil(SHARD_BYTES).max(FEWEST_SHARDS);
         let typical_entries = usize::try_from(bytes / count / 1024).unwrap_or_default();
         let shard = |_| {
-            let values = Cache::with_weighter(typical_entries, bytes / count, Weight);
+            let (hasher, lifecycle) = (RandomState::new(), DefaultLifecycle::default());
+            let values = Cache::with(typical_entries, bytes / count, Weight, hasher, lifecycle);
             Mutex::new(Shard { values, writes: 0 })
         };
         Self { shards: (0..count).map(shard).collect(), hasher: RandomState::new() }
