@@ -278,13 +278,17 @@ impl Shape for ComparedValues {
     }
 }
 
+/// Most items have no more.
+const USUAL_ATTRIBUTES: usize = 16;
+
 impl Shape for AttributeMap {
     fn mismatch(found: JsonKind) -> String {
         found.instead_of_map(VALUE_TYPE)
     }
 
     fn from_object<'de, A: MapAccess<'de>>(mut object: A, scope: &Scope) -> Result<Self, A::Error> {
-        let mut pairs = Vec::new();
+        // A request has few maps as its own members. Deeper ones can be many, and get no spare room.
+        let mut pairs = Vec::with_capacity(if scope.depth() <= 2 { USUAL_ATTRIBUTES } else { 0 });
         while let Some(name) = object.next_key_seed(Name)? {
             if name.is_empty() {
                 scope.refuse(ValueError::EmptyName);
