@@ -207,15 +207,28 @@ impl FjallEngine {
     fn commit_unchecked(&self, batch: Batch) -> Result<()> {
         self.check_poison()?;
         let mut writes = self.db.batch();
-        let (mut touched, mut for_cache) = (0u32, Vec::with_capacity(batch.len()));
+        let mut for_cache = Vec::with_capacity(batch.len());
+        // A bit for each keyspace.
+        let (mut touched, mut ends_in_deletion) = (0u32, 0u32);
         for write in batch.into_writes() {
             let keyspace = self.keyspace(write.keyspace)?;
-            touched |= 1 << write.keyspace;
+            let bit = 1 << write.keyspace;
+            touched |= bit;
             let (key, value) = (Slice::from(write.key), write.value.map(Value::into_slice));
             for_cache.push(((write.keyspace, key.clone()), value.clone()));
-            match value {
-                Some(value) => writes.insert(keyspace, key, value),
-                None => writes.remove(keyspace, key),
+            if let Some(value) = value {
+                writes.insert(keyspace, key, value);
+                ends_in_deletion &= !bit;
+            } else {
+                writes.remove(keyspace, key);
+                ends_in_deletion |= bit;
+            }
+        }
+        // IMPORTANT: compactions remove deletions, and the newest sequence number in the tables must not go down. A start
+        // would then take a journal that fjall let go for a lost one: see `sealed`.
+        for (id, keyspace) in self.keyspaces.iter().enumerate() {
+            if ends_in_deletion & (1 << id) != 0 {
+                reclaim::add_marker(&mut writes, keyspace);
             }
         }
         let gate = self.gate.enter();

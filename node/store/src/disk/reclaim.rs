@@ -34,7 +34,7 @@ use std::ops::Bound;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use fjall::{AbstractTree, Keyspace, PersistMode, SeqNo};
+use fjall::{AbstractTree, Keyspace, OwnedWriteBatch, PersistMode, SeqNo};
 use stator_model::TabletId;
 
 use super::FjallEngine;
@@ -161,9 +161,14 @@ pub(super) fn drop_in(engine: &FjallEngine, id: u8, prefixes: &BTreeSet<u64>) ->
 /// Writes the marker.
 pub(super) fn mark(engine: &FjallEngine, keyspace: &Keyspace) -> Result<()> {
     let mut marker = engine.db.batch();
-    marker.insert(keyspace, MARKER_KEY, MARKER_VALUE);
+    add_marker(&mut marker, keyspace);
     let _gate = engine.gate.enter();
     engine.written(marker.commit())
+}
+
+/// Adds the marker to a batch, whose sequence number then stays in the keyspace until it has a newer one.
+pub(super) fn add_marker(batch: &mut OwnedWriteBatch, keyspace: &Keyspace) {
+    batch.insert(keyspace, MARKER_KEY, MARKER_VALUE);
 }
 
 /// Notes that this keyspace needs no journal that holds nothing but what its tables have.
@@ -380,4 +385,26 @@ pub(super) fn bury(engine: &FjallEngine) -> Result<bool> {
 /// fjall has no condition to wait on, so this looks again after a while.
 fn pause() {
     std::thread::park_timeout(PAUSE);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Options;
+
+    #[test]
+    fn a_compaction_of_deletions_keeps_the_newest_sequence_number() {
+        let folder = tempfile::tempdir().unwrap();
+        let engine = FjallEngine::open(folder.path(), Options::default()).unwrap();
+        let tablet = |keyspace| TabletId { keyspace, prefix: 1 << 32 };
+        let mut batch = Batch::new();
+        batch.delete(tablet(2), b"key");
+        batch.put(tablet(3), b"key", b"in another keyspace".to_vec());
+        engine.commit(batch).unwrap();
+        let keyspace = engine.keyspace(2).unwrap();
+        flush(&engine, keyspace).unwrap();
+        let newest = keyspace.tree.get_highest_persisted_seqno().unwrap();
+        keyspace.tree.major_compact(u64::MAX, SeqNo::MAX).unwrap();
+        assert_eq!(keyspace.tree.get_highest_persisted_seqno(), Some(newest));
+    }
 }

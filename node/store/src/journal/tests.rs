@@ -96,8 +96,8 @@ fn a_journal_that_fjall_wrote_is_read_to_its_end() {
     let bytes = written_by_fjall();
     let batches = batches(&bytes);
     assert_eq!(batches.len(), 3);
-    // By the layout: head 13, entries 21 each, keys 8 + 3 and 8 + 1, a value of 40, end 13.
-    let length = 13 + 2 * 21 + 11 + 9 + 40 + 13;
+    // By the layout: head 13, entries 21 each, keys 8 + 3 and 8 + 1, a value of 40, the marker behind a deletion 8 + 1, end 13.
+    let length = 13 + 3 * 21 + 11 + 9 + 40 + 9 + 13;
     assert_eq!(bytes.len(), 3 * length);
     let expected: Vec<u64> = (0..3).map(|n| n * length as u64).collect();
     assert_eq!(batches.iter().map(|(offset, _)| *offset).collect::<Vec<_>>(), expected);
