@@ -247,6 +247,11 @@ pub enum Damage {
     NotZero,
     /// The file is not there.
     Missing,
+    /// The journal is not there, and the tables of a keyspace lack what was in it. Which of the two is at fault cannot be known.
+    MissingOrOutdated {
+        /// The name of the keyspace's directory.
+        keyspace: u64,
+    },
     /// The file does not hold what such a file holds.
     Content,
     /// The file does not end as it was written.
@@ -266,6 +271,10 @@ impl fmt::Display for Damage {
             Self::OutOfOrder => "a batch whose sequence number does not follow the one before",
             Self::NotZero => "zeros in front of other bytes",
             Self::Missing => "the file is missing",
+            Self::MissingOrOutdated { keyspace } => {
+                let current = format!("keyspaces/{keyspace}/current");
+                return write!(f, "the file is missing, or {current} is an older copy");
+            }
             Self::Content => "not what such a file holds",
             Self::NoJournal => "its newest journal, N.jnl, is missing",
             Self::End => "not the end that such a file has: it was cut short or overwritten",

@@ -94,7 +94,12 @@ fn names(case: &Case, data: &Path, text: &str) -> bool {
             text.contains(&format!("{} holds", data.display())) && text.contains("IDENTITY")
         }
         // Which of the two is wrong cannot be known: they do not fit each other.
-        (Kind::Current, _) => says(data.join(&case.path).with_file_name("v")),
+        (Kind::Current, _) => {
+            let is_older =
+                |file: &Path| text.contains(&format!("{} is an older copy", file.display()));
+            says(data.join(&case.path).with_file_name("v"))
+                || Path::new(&case.path).strip_prefix("store").is_ok_and(is_older)
+        }
         // A segment that an old one says must be there is named instead.
         (Kind::Horizon, Harm::Older) => says(data.join("log")) && text.contains("is missing"),
         // The only segment: what else there was is unknown.

@@ -126,7 +126,8 @@ pub(super) fn check(
         } else if !journals.iter().any(|journal| journal.number == noted.number) {
             for (keyspace, newest) in &noted.newest {
                 if flushed(*keyspace)?.is_none_or(|flushed| flushed < *newest) {
-                    return Err(Error::Damage { file, offset: 0, problem: Damage::Missing });
+                    let problem = Damage::MissingOrOutdated { keyspace: *keyspace };
+                    return Err(Error::Damage { file, offset: 0, problem });
                 }
             }
         }
@@ -270,12 +271,13 @@ mod tests {
             assert_eq!(file, dir.path().join("3.jnl"));
             Some(problem)
         };
+        let lacks = |keyspace| Some(Damage::MissingOrOutdated { keyspace });
         assert_eq!(lost(&|_| Some(9)), None);
-        assert_eq!(lost(&|keyspace| (keyspace == 5).then_some(9)), Some(Damage::Missing));
-        assert_eq!(lost(&|_| Some(8)), Some(Damage::Missing));
+        assert_eq!(lost(&|keyspace| (keyspace == 5).then_some(9)), lacks(2));
+        assert_eq!(lost(&|_| Some(8)), lacks(5));
         // Tables of that keyspace may go, since they had everything.
         note.settle(5, Some(8)).unwrap();
-        assert_eq!(lost(&|_| Some(7)), Some(Damage::Missing));
+        assert_eq!(lost(&|_| Some(7)), lacks(5));
         note.settle(5, Some(9)).unwrap();
         assert_eq!(lost(&|_| Some(7)), None);
     }

@@ -158,7 +158,7 @@ fn a_sealed_journal_that_is_gone_or_ends_early_is_named() {
         assert_eq!((file, *problem), (&journal, expected));
     };
     fs::remove_file(&journal).unwrap();
-    check(Damage::Missing);
+    check(Damage::MissingOrOutdated { keyspace: 1 });
     fs::write(&journal, vec![0; bytes.len()]).unwrap();
     check(Damage::End);
     // The first batch alone, which is whole.
