@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
+use serde_json::json;
 use stator_e2e::random::{Random, seed};
 use stator_e2e::regions::{Load, REGIONS, Security, State, World, items};
+
+use crate::released::admin::ask;
 
 const TABLE: &str = "orders";
 
@@ -108,4 +111,31 @@ async fn a_region_that_is_made_anew_gets_all_that_any_other_has(world: &mut Worl
     load.end_and_compare(world, &[0, 1, 2]).await;
     world.until_members("partly", &[0, 1, 2]).await;
     assert_eq!(world.table(2, "partly").items().await, last);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_removed_region_that_is_declared_again_and_returns_detaches_no_other() {
+    let mut world = World::start(&[1, 1, 1], Security::Plain).await;
+    let [first, second, silent] = world.global_table(TABLE).await;
+    world.set_links(2, State::Broken);
+    first.remove(2).await;
+    world.until_members(TABLE, &[0, 1]).await;
+    let (ip, declared) = (world[0].addresses()[0].ip(), json!({"regions": REGIONS[..3]}));
+    let (status, answer) = ask(ip, "PUT /v1/tables/orders/replicas", &declared).await;
+    assert_eq!(status, "200", "{answer}");
+
+    // One direction, so that it learns of its removal from the offer to join.
+    world.link(0, 2).set(State::Open);
+    let shown = world.until_shown(TABLE, (0, 2), |it| it["status"] != "CREATING").await;
+    assert_eq!(shown["status"], "CREATION_FAILED");
+    super::assert_has(&shown["problem"], "of its own: delete that");
+    first.put("later", "by the first").await;
+    let later = items(&[("later", "by the first")]);
+    second.until_items(&later).await;
+
+    silent.client.delete_table().table_name(TABLE).send().await.expect("it is detached");
+    world.set_links(2, State::Open);
+    world.until_members(TABLE, &[0, 1, 2]).await;
+    assert_eq!(silent.items().await, later);
+    world.assert_sound();
 }

@@ -150,15 +150,20 @@ fn step(catalog: &Catalog, region: &str, source: &TableDescription, theirs: &Rep
         )));
     }
     let Some(ours) = table.replication.as_ref().filter(|it| it.is_open) else {
-        return Step::Answer(Answer::refused(format!(
-            "it has a table {name:?} of its own: delete that, or let an empty one wait by a GlobalTable"
-        )));
+        return Step::Answer(name_taken(name));
     };
     if let Err(mismatch) = TableDefinition::of(source).update_of(table) {
         return Step::Answer(Answer::refused(format!("it has a table {name:?}, and {mismatch}")));
     }
     let member = Member { table: Some(table.id), ..offered.clone() };
     Step::Change(Arc::clone(table), ours.after_joining(member, theirs))
+}
+
+/// The refusal of a region whose table of this name cannot join.
+pub(super) fn name_taken(name: &str) -> Answer {
+    Answer::refused(format!(
+        "it has a table {name:?} of its own: delete that, or let an empty one wait by a GlobalTable"
+    ))
 }
 
 /// Whether two tables are members of one global table: the other has the table here as a member, or has offered it to become one and

@@ -16,11 +16,11 @@ pub(crate) async fn check_removal(
     region: &str,
     deletes: bool,
 ) -> Result<(), MemberRefusal> {
-    let link = table.global().and_then(|members| {
+    let peer = table.global().and_then(|members| {
         members.peers().find(|(_, it, _)| it.region == region && it.receives())
     });
-    let Some((.., link)) = link else { return Ok(()) };
-    let reply = exchange_with(here, region, exchange::record(here, table)).await;
+    let Some((_, member, link)) = peer else { return Ok(()) };
+    let reply = exchange_with(here, member, exchange::record(here, table)).await;
     let (table, region) = (table.name.clone(), region.to_owned());
     match reply {
         // One that leaves by itself is not held back.

@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use stator_catalog::{Claim, Command, Outcome};
 use stator_model::{
-    PartitionId, Phase, RegionId, Replication, SettingsChanged, TableDefinition, TableDescription,
-    TableId, TableStatus, Timestamp,
+    Member, PartitionId, Phase, RegionId, Replication, SettingsChanged, TableDefinition,
+    TableDescription, TableId, TableStatus, Timestamp,
 };
 use stator_operation::Operation;
 
@@ -96,7 +96,7 @@ impl Rounds {
         let (record, mut asked) = (exchange::record(here, &table), Vec::new());
         for (id, member, _) in table.global()?.peers() {
             let record = record.clone();
-            asked.push(async move { (id, exchange_with(here, &member.region, record).await) });
+            asked.push(async move { (id, exchange_with(here, member, record).await) });
         }
         let replies: BTreeMap<_, _> = here.all(asked).await.into_iter().collect();
 
@@ -241,9 +241,10 @@ impl Rounds {
 
 pub(super) async fn exchange_with(
     here: &impl Environment,
-    region: &str,
+    member: &Member,
     record: bytes::Bytes,
 ) -> Reply {
+    let region = &member.region;
     let answer = match ask(here, region, Asked::Exchange(record), ANSWER_TIME).await {
         Ok(answer) => answer,
         Err(why) => return Reply::Failed(why, false),
@@ -252,7 +253,11 @@ pub(super) async fn exchange_with(
         Some(Verdict::Done(record))
             if let Some((table, members, _)) = exchange::read(region, record) =>
         {
-            Reply::Table(Box::new(table), members)
+            // IMPORTANT: a former member of that region has all others as gone. The table here would leave if it learned that.
+            match members.here().is(member) {
+                true => Reply::Table(Box::new(table), members),
+                false => Reply::Failed(exchange::name_taken(&table.name).problem(region), true),
+            }
         }
         Some(Verdict::NoTable(_)) => Reply::NoTable,
         verdict => {
