@@ -122,7 +122,7 @@ impl Cluster {
     ) -> Self {
         let addresses = free_addresses(count);
         let member = |at: usize, address: Ipv4Addr| {
-            let mut site = Site::of_member(|data| {
+            let mut site = member_site(|data| {
                 let text = configuration(at, &addresses, data, None).replacen(CLUSTER, id, 1);
                 text.replacen(
                     &format!("zone-{at}"),
@@ -149,7 +149,7 @@ impl Cluster {
         let network = Network::new(count);
         let authority = Authority::new();
         let member = |at: usize, address: Ipv4Addr| {
-            let mut site = Site::of_member(|data| {
+            let mut site = member_site(|data| {
                 configuration(at, network.addresses(), data, None) + NO_DELAY + &tls(data)
             });
             authority.issue(CLUSTER, &name(at), address, site.path());
@@ -171,7 +171,7 @@ impl Cluster {
     pub async fn start_at(home: &Home, count: u8) -> Self {
         let addresses = free_addresses(count);
         let member = |(at, address): (usize, &Ipv4Addr)| {
-            let site = Site::of_member(|data| {
+            let site = member_site(|data| {
                 let tls = home.authority.as_ref().map(|_| tls(data)).unwrap_or_default();
                 let more =
                     tls + &home.settings + &short_intervals("expiry: 1s, upkeep: 1s, regions: 1s");
@@ -498,6 +498,19 @@ fn tls(data: &Path) -> String {
     )
 }
 
+/// The site of a member with this configuration. With `STATOR_KEY_FOLDER` its disk is encrypted, unless the test has its own keys.
+fn member_site(configuration: impl FnOnce(&Path) -> String) -> Site {
+    Site::of_member(|data| {
+        let text = configuration(data);
+        match std::env::var("STATOR_KEY_FOLDER") {
+            Ok(folder) if !text.contains("\nencryption:") => {
+                format!("encryption: {{keys: [{{name: cluster, folder: \"{folder}\"}}]}}\n{text}")
+            }
+            Ok(_) | Err(_) => text,
+        }
+    })
+}
+
 /// What a member reads at its start.
 fn configuration(at: usize, addresses: &[Ipv4Addr], data: &Path, home: Option<&Home>) -> String {
     let names: Vec<String> = (0..addresses.len()).map(name).collect();
@@ -508,17 +521,13 @@ fn configuration(at: usize, addresses: &[Ipv4Addr], data: &Path, home: Option<&H
     let id = home.map_or(CLUSTER, |home| &home.id);
     let port = home.map(|_| format!(", regions: \"{address}:{REGIONS_PORT}\"")).unwrap_or_default();
     let region = home.map(|home| format!("region: {}\n", home.region)).unwrap_or_default();
-    // So any test of a cluster can be run on encrypted disks.
-    let keys =
-        |folder| format!("encryption: {{keys: [{{name: cluster, folder: \"{folder}\"}}]}}\n");
-    let encryption = std::env::var("STATOR_KEY_FOLDER").map(keys).unwrap_or_default();
     format!(
         "cluster: {{id: {id}, initialNodes: [{names}]}}\n\
          node: {{name: {name}, zone: zone-{at}, pool: default}}\n\
          data: \"{data}\"\n\
          listen: {{client: \"{address}:{CLIENT_PORT}\", peer: \"{address}:{PEER_PORT}\", \
          admin: \"{address}:{ADMIN_PORT}\"{port}}}\n\
-         seeds: [{seeds}]\n{region}{encryption}",
+         seeds: [{seeds}]\n{region}",
         name = name(at),
         names = names.join(", "),
         data = data.display(),
