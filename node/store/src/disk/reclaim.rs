@@ -201,7 +201,6 @@ fn drop_tables(engine: &FjallEngine, id: u8, prefixes: &BTreeSet<u64>) -> Result
         };
         held.map(range).collect()
     })
-    .map(drop)
 }
 
 /// See [`crate::Engine::drop_deleted`].
@@ -267,17 +266,17 @@ fn stretches(keyspace: &Keyspace, (start, end): &(Vec<u8>, Vec<u8>)) -> Vec<Rang
     found.into_iter().map(included).collect()
 }
 
-/// Drops the tables that lie within the ranges that `find` finds, which no new read needs. Returns whether there were any.
+/// Drops the tables that lie within the ranges that `find` finds, which no new read needs.
 pub(super) fn drop_ranges(
     engine: &FjallEngine,
     id: u8,
     find: impl Fn(&Keyspace) -> Vec<Range>,
-) -> Result<bool> {
+) -> Result<()> {
     let keyspace = engine.keyspace(id)?;
     let mut graves = engine.graveyard.0.lock().unwrap_or_else(PoisonError::into_inner);
     // An empty drop still writes and syncs a manifest, under the lock that commits need.
     if find(keyspace).is_empty() {
-        return Ok(false);
+        return Ok(());
     }
     engine.pace.hurry(|| wait_for_rest(keyspace));
     settle(engine, keyspace)?;
@@ -290,7 +289,7 @@ pub(super) fn drop_ranges(
     // The number that the drop itself took is below the one that comes next.
     let until = engine.db.supervisor.snapshot_tracker.get().saturating_sub(1);
     graves.push(Grave { keyspace: id, until, _version: Box::new(before) });
-    Ok(true)
+    Ok(())
 }
 
 /// Whether a table holds keys under this prefix and no others.
