@@ -23,22 +23,43 @@ const patience = time.Minute
 // lists is the state of the database.
 type lists = map[int64][]int64
 
-var model = porcupine.Model{
-	Init: func() any { return lists{} },
-	Step: func(state, input, _ any) (bool, any) {
-		next := maps.Clone(state.(lists))
-		for _, step := range input.([]step) {
-			if step.isAppend {
-				next[step.key] = append(slices.Clone(next[step.key]), step.elements...)
-			} else if !slices.Equal(next[step.key], step.elements) {
-				return false, nil
+// longestReads returns the longest list that was read of each key.
+func longestReads(history []transaction) lists {
+	longest := lists{}
+	for _, it := range history {
+		for _, step := range it.steps {
+			if !step.isAppend && len(step.elements) > len(longest[step.key]) {
+				longest[step.key] = step.elements
 			}
 		}
-		return true, next
-	},
-	Equal: func(one, other any) bool {
-		return maps.EqualFunc(one.(lists), other.(lists), slices.Equal[[]int64])
-	},
+	}
+	return longest
+}
+
+// newModel refuses an append at once if the longest read has another element in its place. Lists only
+// grow, so that read would refuse it too, but only after all orders of the appends in between were tried.
+func newModel(longest lists) porcupine.Model {
+	return porcupine.Model{
+		Init: func() any { return lists{} },
+		Step: func(state, input, _ any) (bool, any) {
+			next := maps.Clone(state.(lists))
+			for _, step := range input.([]step) {
+				list, read := next[step.key], longest[step.key]
+				if step.isAppend {
+					if len(list) < len(read) && read[len(list)] != step.elements[0] {
+						return false, nil
+					}
+					next[step.key] = append(slices.Clone(list), step.elements...)
+				} else if !slices.Equal(list, step.elements) {
+					return false, nil
+				}
+			}
+			return true, next
+		},
+		Equal: func(one, other any) bool {
+			return maps.EqualFunc(one.(lists), other.(lists), slices.Equal[[]int64])
+		},
+	}
 }
 
 // withoutUnseen leaves out each transaction with an unknown end of which no read has seen anything.
@@ -106,7 +127,7 @@ func main() {
 	if len(history) == 0 {
 		exit(2, "no transaction has succeeded")
 	}
-	parts := groups(history)
+	model, parts := newModel(longestReads(history)), groups(history)
 	for key, part := range parts {
 		switch porcupine.CheckOperationsTimeout(model, part, patience) {
 		case porcupine.Illegal:

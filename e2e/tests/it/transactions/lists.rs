@@ -102,6 +102,10 @@ async fn the_checker_rejects_what_is_not_strictly_serializable() {
     check("reads beside it", 0, &[(0, 9, "ok", BOTH), (1, 2, "ok", NONE), (3, 4, "ok", ALL)]).await;
     check("done late", 0, &[(0, 1, "info", BOTH), (2, 3, "ok", NONE), (4, 5, "ok", ALL)]).await;
     check("never done", 0, &[(0, 1, "info", BOTH), (2, 3, "ok", NONE)]).await;
+    let appends: Vec<_> = (0..12).map(|it| format!("[:append 1 {it}]")).collect();
+    let mut at_once: Vec<_> = appends.iter().map(|it| (0, 1, "ok", it.as_str())).collect();
+    at_once.push((2, 3, "ok", "[:r 1 [5 11 2 8 0 9 3 6 10 1 7 4]]"));
+    check("too many orders to try", 0, &at_once).await;
 
     check("torn", 1, &[(0, 9, "ok", BOTH), (1, 2, "ok", TORN)]).await;
     check("torn, without an answer", 1, &[(0, 1, "info", BOTH), (2, 3, "ok", TORN)]).await;
