@@ -14,6 +14,9 @@ const LINKS: usize = 32;
 const FIRST_LINKS: usize = 16;
 /// Among how many near points they are chosen.
 const WIDTH: usize = 64;
+/// So many near points are followed on the way down. A single one, as in the paper, may end in another cluster. A search then misses all
+/// near points, however wide it is, and a new point is linked where no search looks for it.
+const DESCENT_WIDTH: usize = 8;
 const NO_POINT: Point = Point::MAX;
 
 type Links = [Point; LINKS];
@@ -155,10 +158,9 @@ impl Graph {
         let (top, first) = Some(self.entrance()).filter(|_| !self.ground.is_empty())?;
         let mut near = Near::new(codes, code, first);
         for level in (to + 1..=top).rev() {
-            let best = |of| self.neighbours(level, of).map(|it| Near::new(codes, code, it)).min();
-            while let Some(nearer) = best(near.point).filter(|it| *it < near) {
-                near = nearer;
-            }
+            let found =
+                self.walk((codes, code), (level, near), (DESCENT_WIDTH, usize::MAX), |_| true)?;
+            near = found.points.into_iter().min()?;
         }
         Some(near)
     }

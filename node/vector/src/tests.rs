@@ -105,6 +105,24 @@ fn many_equal_vectors_hide_no_others() {
 }
 
 #[test]
+fn a_search_reaches_its_own_cluster_among_many_that_lie_far_apart() {
+    const CLUSTERS: u32 = 100;
+    let (mut pair, mut random) = (Pair::new(Cosine), Rng::with_seed(4));
+    let mut draw_for = |key: u32| {
+        let mut cluster = Rng::with_seed((key % CLUSTERS).into());
+        let number = |_| cluster.f32() - 0.5 + (random.f32() - 0.5) / 4.0;
+        Vec::from(pack(&(0..DIMENSIONS).map(number).collect::<Vec<_>>()))
+    };
+    (0..30_000).for_each(|key| pair.put(key, draw_for(key)));
+    pair.link();
+    let astray = (0..1_000).filter(|key| {
+        let (_, nearest) = &pair.space.candidates(&draw_for(*key), None, (50, 10)).keys[0];
+        u32::from_be_bytes((**nearest).try_into().unwrap()) % CLUSTERS != key % CLUSTERS
+    });
+    assert_eq!(astray.count(), 0);
+}
+
+#[test]
 fn simd_has_the_products_of_the_plain_loop() {
     let mut random = Rng::with_seed(3);
     let mut any = || vec![std::array::from_fn(|_| random.i8(-127..)); 3];
