@@ -97,7 +97,9 @@ fn growth(bench: &Bench) -> Result<Vec<Row>> {
             Row::sampled("CPU of a search / that in a tenth", "x", Basis::Cpu, ratios)
                 .held_to(Goal::at_most(4.0, 4.0))
                 .shown(),
-            Row::single("recall@10", "", Basis::Count, recall).shown(),
+            Row::single("recall@10", "", Basis::Count, recall)
+                .held_to(Goal::at_least(RECALL, RECALL))
+                .shown(),
             Row::single("building the index", "s", Basis::Wall, both[1].built_in).shown(),
         ])
     })
