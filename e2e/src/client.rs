@@ -143,7 +143,8 @@ pub async fn create_table(
     table_request(client, name, partition_key, sort_key).send().await
 }
 
-fn table_request(
+/// The request for an on-demand table with these keys.
+pub fn table_request(
     client: &Client,
     name: &str,
     partition_key: KeyAttribute,

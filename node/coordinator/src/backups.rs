@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use stator_archive::Error;
 use stator_catalog::{ArchiveRefusal, Catalog, Command, Outcome, Refusal};
-use stator_model::{BackupKind, DEFAULT_STORE, TableDescription, TableOwner};
+use stator_model::{BackupKind, DEFAULT_STORE, PartitionId, TableDescription, TableOwner};
 use stator_operation::backups::restore::{self, Origin};
 use stator_operation::backups::{
     create_backup, delete_backup, describe_continuous_backups, update_continuous_backups,
@@ -16,6 +16,7 @@ use stator_protocol::ApiError;
 use crate::archive::backups::BackupOrder;
 use crate::archive::{self, Freshness, Unrestorable, Wanted};
 use crate::base::catalog::{self, NotMade, allow, decide, described, propose};
+use crate::base::room_or_handover;
 use crate::{DEADLINE, Environment, committed};
 
 /// Answers a request that changes nothing.
@@ -113,7 +114,7 @@ async fn begin_restore(here: &impl Environment, input: &restore::Input) -> Resul
     // A manifest may name a table that is not there yet.
     here.may_change(Operation::CreateTable, name)
         .map_err(|_| ApiError::table_already_exists(name))?;
-    here.has_room()?;
+    room_or_handover(here, PartitionId::CATALOG, DEADLINE).await?;
     let new = source.new_table(name.to_owned(), definition, TableOwner::Api, here.secret());
     let table = decide(here, Command::CreateTable(Box::new(new)), refused).await?;
     Ok(restore::begun(&described(here, table, TableStatistics::default())))

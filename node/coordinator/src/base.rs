@@ -19,6 +19,7 @@ pub(crate) mod local;
 pub(crate) mod observation;
 pub(crate) mod orders;
 pub(crate) mod remote;
+mod room;
 pub(crate) mod route;
 pub(crate) mod settings;
 pub(crate) mod shared;
@@ -29,3 +30,4 @@ pub(crate) mod unfinished;
 
 pub(crate) use self::backoff::Backoff;
 pub(crate) use self::local::{agreed, leads};
+pub(crate) use self::room::room_or_handover;

@@ -21,11 +21,11 @@ use stator_protocol::ApiError;
 
 pub use crate::base::catalog::{NotMade, catch_up, decide, has_catalog_up_to, propose};
 use crate::base::catalog::{allow, described, may_be_behind};
-use crate::base::remote;
+use crate::base::{remote, room_or_handover};
 use crate::items::Sent;
 use crate::{
-    DEADLINE, Environment, LeaderAnswer, Lost, Observation, ask_leader, backups, held, leader_of,
-    regions, transfer, triggers,
+    DEADLINE, Environment, LeaderAnswer, Lost, Observation, ask_leader, backups, held, regions,
+    transfer, triggers,
 };
 
 /// How long a look at tables waits for the leader of the catalog: an election, and a little.
@@ -187,9 +187,7 @@ const fn depends_on_tables(request: &Request) -> bool {
 
 async fn create(here: &impl Environment, input: create_table::Input) -> Result<Reply, NotMade> {
     allow(here, Operation::CreateTable, input.table())?;
-    if leader_of(here, PartitionId::CATALOG) == Some(here.id()) {
-        here.has_room()?;
-    }
+    room_or_handover(here, PartitionId::CATALOG, DEADLINE).await?;
     let command = input.validate(here.service(), here.secret(), here.first_partitions())?;
     let table = decide(here, command, create_table::refused).await?;
     warn_of_policies(here, &table);

@@ -21,8 +21,8 @@ use tokio::sync::Semaphore;
 
 use crate::archive::StoreError;
 use crate::base::catalog::{self, NotMade};
-use crate::base::{Backoff, leads};
-use crate::{DEADLINE, Environment, Observation, Task, leader_of};
+use crate::base::{Backoff, leads, room_or_handover};
+use crate::{DEADLINE, Environment, Observation, Task};
 
 mod bad_rows;
 mod completeness;
@@ -46,9 +46,7 @@ pub(crate) async fn start(
 ) -> Result<Reply, NotMade> {
     if let Some(table) = start.new_table() {
         here.may_change(start.operation(), table.name())?;
-        if leader_of(here, PartitionId::CATALOG) == Some(here.id()) {
-            here.has_room()?;
-        }
+        room_or_handover(here, PartitionId::CATALOG, DEADLINE).await?;
     }
     let [a, b, c, d, ..] = here.secret();
     let occasion = Occasion {

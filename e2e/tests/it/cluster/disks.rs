@@ -5,7 +5,9 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
+use aws_sdk_dynamodb::types::AttributeValue;
 use serde_json::Value;
+use stator_e2e::client::{KeyAttribute, make_table, table_request};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::disk::Disk;
 use stator_e2e::random::{Random, seed};
@@ -166,4 +168,35 @@ async fn a_full_disk_stops_no_table() {
     let figures = load.end_and_compare(&cluster).await;
     cluster.assert_sound();
     figures.report("cluster-disk-full", seed, 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_request_is_refused_while_a_leader_with_a_full_disk_hands_over() {
+    if !is_root("mount file systems") {
+        return;
+    }
+    let mut cluster = Cluster::start(NODES).await;
+    let key = KeyAttribute::new("id", 'S');
+    make_table(&cluster.retrying_client(), "Notes", key, None).await;
+    let disk = move_to_small_disk(&mut cluster, FULL).await;
+    let order = format!("lead p0 node-{FULL}");
+    until_ok(REPAIR_LIMIT, async || cluster.try_admin(FULL, &order).await).await;
+    lead_all(&cluster, FULL).await;
+
+    disk.burden(Some(disk.left().saturating_sub(LITTLE) >> 20));
+    eventually("the node to notice", REPAIR_LIMIT, async || {
+        nodes(&cluster, FULL).await.into_iter().find(|it| it["diskFull"] == true)
+    })
+    .await;
+    let clients = cluster.clients_without_retries();
+    let put = |at: usize| {
+        let put = clients[at].put_item().table_name("Notes");
+        put.item("id", AttributeValue::S(at.to_string())).send()
+    };
+    let create = table_request(&clients[FULL], "Later", key, None).send();
+    let (local, forwarded, created) = tokio::join!(put(FULL), put(FULL + 1), create);
+    let errors = (local.err(), forwarded.err(), created.err());
+    assert!(matches!(errors, (None, None, None)), "{errors:?}");
+    cluster.assert_sound();
+    drop(cluster);
 }

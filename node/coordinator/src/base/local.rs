@@ -17,8 +17,8 @@ use stator_route::Attempt;
 use tokio::sync::oneshot;
 
 use crate::base::attempts::{self, Waiting};
-use crate::base::damage;
 use crate::base::known::oldest;
+use crate::base::{damage, room_or_handover};
 use crate::{Environment, Observation, loads, throughput, within};
 
 const LEADERSHIP_LOST: &str = "the leader lost its leadership";
@@ -99,8 +99,8 @@ async fn ask_core(
     if handle.must_yield() {
         return to_another(command);
     }
-    if command.adds_data() && handle.is_serving() {
-        env.has_room()?;
+    if command.adds_data() && handle.is_serving() && env.has_room().is_err() {
+        Box::pin(room_or_handover(env, partition, deadline.saturating_sub(env.now()))).await?;
     }
     // A follower only names the leader.
     let admission = command.admission().filter(|_| handle.is_serving());
