@@ -23,7 +23,7 @@ use crate::certificates::{self, Authority};
 use crate::client::{ACCESS_KEY, config_without_endpoint, retrying};
 use crate::network::Network;
 use crate::run::short_intervals;
-use crate::site::{Node, Site, Starting};
+use crate::site::{Node, START_LIMIT, Site, Starting};
 use crate::slot::Slot;
 use crate::turns::{client_in_turn, retrying_client_in_turn};
 use crate::wait::eventually;
@@ -358,9 +358,17 @@ impl Cluster {
     /// # Panics
     /// If it runs, or does not become ready in time.
     pub async fn start_again(&mut self, at: usize) {
+        self.start_again_within(at, START_LIMIT).await;
+    }
+
+    /// The same for a member with much data: it may take so long to open that, and as long again to catch up.
+    ///
+    /// # Panics
+    /// As [`Self::start_again`].
+    pub async fn start_again_within(&mut self, at: usize, limit: Duration) {
         let starting = self.launch(at);
-        self.member(at).node = Some(starting.serving().await);
-        self.until_ready(at).await;
+        self.member(at).node = Some(starting.serving_within(limit).await);
+        self.until_ready_within(at, limit).await;
     }
 
     /// Starts all members, of which none runs, at the same time and waits until all are ready.
@@ -474,10 +482,14 @@ impl Cluster {
     /// # Panics
     /// If it does not in time.
     pub async fn until_ready(&mut self, at: usize) {
+        self.until_ready_within(at, READY_LIMIT).await;
+    }
+
+    async fn until_ready_within(&mut self, at: usize, limit: Duration) {
         let admin = SocketAddr::from((self.member(at).address, ADMIN_PORT));
         let authority = self.member(at).site.path().join("ca.crt");
         let what = format!("node {at} to be ready");
-        eventually(&what, READY_LIMIT, async || {
+        eventually(&what, limit, async || {
             matches!(is_ready(admin, &authority).await, Ok(true)).then_some(())
         })
         .await;

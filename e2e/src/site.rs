@@ -18,7 +18,7 @@ const READY: &str = "stator-node listening on ";
 
 /// How long a node may take from its start until it serves. Recovery of a test's few megabytes takes
 /// a fraction of a second; the rest is for a machine that is busy with other things.
-const START_LIMIT: Duration = Duration::from_secs(60);
+pub const START_LIMIT: Duration = Duration::from_secs(60);
 
 /// How long a node may take to end after it was asked to.
 const STOP_LIMIT: Duration = Duration::from_secs(30);
@@ -340,14 +340,18 @@ impl Starting {
     ///
     /// # Panics
     /// If it ends instead, or does not serve in time.
-    pub async fn serving(mut self) -> Node {
-        match tokio::time::timeout(START_LIMIT, self.ready()).await {
+    pub async fn serving(self) -> Node {
+        self.serving_within(START_LIMIT).await
+    }
+
+    pub(crate) async fn serving_within(mut self, limit: Duration) -> Node {
+        match tokio::time::timeout(limit, self.ready()).await {
             Ok(Some(address)) => Node { starting: self, address },
             Ok(None) => {
                 let status = self.child.wait().await;
                 panic!("the node ended before it served: {status:?}");
             }
-            Err(_) => panic!("the node does not serve after {START_LIMIT:?}"),
+            Err(_) => panic!("the node does not serve after {limit:?}"),
         }
     }
 

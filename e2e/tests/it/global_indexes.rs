@@ -16,6 +16,7 @@ use aws_sdk_dynamodb::types::{
 use stator_e2e::client::{KeyAttribute, set_up_table, until_active};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::run::{cases, evidence};
+use stator_e2e::site::START_LIMIT;
 use stator_e2e::wait::eventually;
 use tokio::task::JoinHandle;
 
@@ -28,6 +29,8 @@ const OPEN: KeyAttribute = KeyAttribute::new("open", 'S');
 const LIMIT: Duration = Duration::from_secs(30);
 /// How long an index may take to get all items that are there.
 const FILL_LIMIT: Duration = Duration::from_secs(600);
+/// How long the operator lets a node open its data. Full journals take a minute beside two nodes that fill an index.
+const STARTUP_PROBE: Duration = Duration::from_secs(600);
 /// Items that are there before an index comes.
 const LOADED: u64 = 100_000;
 /// Items that are written again and again.
@@ -386,7 +389,7 @@ async fn an_index_that_comes_later_has_all_items_though_they_change_and_nodes_di
         cluster.begin_split(TABLE).await;
         cluster.kill(at).await;
         traffic.goes_on(BATCH).await;
-        cluster.start_again(at).await;
+        cluster.start_again_within(at, STARTUP_PROBE.min(START_LIMIT * scale)).await;
         failures += 1;
     }
     eventually("the index to have all items", FILL_LIMIT.max(LIMIT * scale), async || {
