@@ -156,6 +156,8 @@ pub(super) async fn small_disks(namespace: &Namespace) -> Vec<(String, Outage)> 
         // One of an earlier run belongs to a claim that is no more.
         let gone = disks_of_all.delete_opt(&name, &DeleteParams::default()).await;
         gone.expect("a volume can be deleted");
+        let is_gone = |volume: Option<&PersistentVolume>| volume.is_none();
+        namespace.until(disks_of_all.clone(), "no older volume is left", &name, is_gone).await;
         let made: Result<PersistentVolume, _> =
             disks_of_all.patch(&name, &how, &Patch::Apply(volume)).await;
         made.expect("a volume can be made");
