@@ -1,4 +1,4 @@
-//! The chart and the nodes of the last release are upgraded to those of this checkout, while an application works.
+//! The chart and the nodes of the first release are upgraded to those of this checkout, while an application works.
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -14,10 +14,10 @@ use crate::step::step;
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../cluster/released");
 
 #[tokio::test]
-async fn an_application_misses_nothing_while_the_last_release_is_upgraded() {
+async fn an_application_misses_nothing_while_the_first_release_is_upgraded() {
     in_namespace("e2e-upgrade", async |namespace| {
         let Release { name, home, values } = Release::installed();
-        let old = step("the last release is built", async { run(RELEASED, &[]) }).await;
+        let old = step("the first release is built", async { run(RELEASED, &[]) }).await;
         let old = old.trim();
         helm(&["uninstall", &name, &home, "--wait"]);
         // It looks after no other namespace: nodes cannot go back to it.
