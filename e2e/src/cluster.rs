@@ -5,21 +5,17 @@
 //! with the next one.
 
 mod commands;
+mod probes;
 
-use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
-use rustls::pki_types::ServerName;
-use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
-use tokio::net::TcpStream;
-use tokio_rustls::TlsConnector;
 
 pub use self::commands::admin;
-use crate::certificates::{self, Authority};
+use crate::certificates::Authority;
 use crate::client::{ACCESS_KEY, config_without_endpoint, retrying};
 use crate::network::Network;
 use crate::run::short_intervals;
@@ -416,29 +412,6 @@ impl Cluster {
         codes
     }
 
-    /// The value of a metric at a member. Its labels are a part of its name.
-    ///
-    /// # Panics
-    /// If the member does not run, expects TLS, or has no such metric.
-    pub async fn metric(&self, at: usize, name: &str) -> f64 {
-        let page = self.metrics(at).await;
-        let value = |line: &str| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok();
-        page.lines().find_map(value).unwrap_or_else(|| panic!("no {name} in:\n{page}"))
-    }
-
-    /// All metrics of a member.
-    ///
-    /// # Panics
-    /// If it does not answer.
-    pub async fn metrics(&self, at: usize) -> String {
-        let address = self.members.get(at).expect("the cluster has this member").address;
-        let mut stream = TcpStream::connect((address, ADMIN_PORT)).await.expect("the node runs");
-        stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await.expect("it is read");
-        let mut page = String::new();
-        stream.read_to_string(&mut page).await.expect("the node answers");
-        page
-    }
-
     /// Fails if a process panicked, or ended by itself.
     ///
     /// # Panics
@@ -475,24 +448,6 @@ impl Cluster {
         let member = self.member(at);
         assert!(member.node.is_none(), "node {at} runs");
         member.site.launch()
-    }
-
-    /// Waits until a member says that it is ready.
-    ///
-    /// # Panics
-    /// If it does not in time.
-    pub async fn until_ready(&mut self, at: usize) {
-        self.until_ready_within(at, READY_LIMIT).await;
-    }
-
-    async fn until_ready_within(&mut self, at: usize, limit: Duration) {
-        let admin = SocketAddr::from((self.member(at).address, ADMIN_PORT));
-        let authority = self.member(at).site.path().join("ca.crt");
-        let what = format!("node {at} to be ready");
-        eventually(&what, limit, async || {
-            matches!(is_ready(admin, &authority).await, Ok(true)).then_some(())
-        })
-        .await;
     }
 }
 
@@ -567,29 +522,6 @@ pub fn free_addresses(count: u8) -> Vec<Ipv4Addr> {
 fn is_free(address: Ipv4Addr) -> bool {
     let ports = [CLIENT_PORT, PEER_PORT, ADMIN_PORT, REGIONS_PORT];
     ports.iter().all(|port| TcpListener::bind((address, *port)).is_ok())
-}
-
-/// Whether the node says on its admin port that it takes requests: over TLS, as the kubelet asks, if there is an
-/// authority.
-async fn is_ready(admin: SocketAddr, authority: &Path) -> io::Result<bool> {
-    let stream = TcpStream::connect(admin).await?;
-    if !authority.exists() {
-        return says_ready(stream, admin).await;
-    }
-    let connector = TlsConnector::from(certificates::believing(authority));
-    let stream = connector.connect(ServerName::from(admin.ip()), stream).await?;
-    says_ready(stream, admin).await
-}
-
-async fn says_ready(
-    mut stream: impl AsyncRead + AsyncWrite + Unpin,
-    admin: SocketAddr,
-) -> io::Result<bool> {
-    let request = format!("GET /readyz HTTP/1.1\r\nHost: {admin}\r\nConnection: close\r\n\r\n");
-    stream.write_all(request.as_bytes()).await?;
-    let mut status = String::new();
-    BufReader::new(stream).read_line(&mut status).await?;
-    Ok(status.starts_with("HTTP/1.1 200 "))
 }
 
 #[cfg(test)]
