@@ -107,11 +107,7 @@ impl<Host> Rig<Host> {
     }
 
     fn import(&self, table: &str, prefix: &str, format: InputFormat) -> ImportRequest {
-        let source = S3BucketSource::builder().s3_bucket(BUCKET).s3_key_prefix(prefix);
-        let import = self.client.import_table().s3_bucket_source(source.build().expect("complete"));
-        import
-            .input_format(format)
-            .table_creation_parameters(parameters(table).build().expect("complete"))
+        import_request(&self.client, table, prefix, format)
     }
 
     async fn import_is(
@@ -145,6 +141,19 @@ impl<Host> Rig<Host> {
 async fn export_begun(request: ExportRequest) -> String {
     let begun = request.send().await.expect("it begins").export_description;
     begun.and_then(|it| it.export_arn).expect("it has an ARN")
+}
+
+pub(crate) fn import_request(
+    client: &Client,
+    table: &str,
+    prefix: &str,
+    format: InputFormat,
+) -> ImportRequest {
+    let source = S3BucketSource::builder().s3_bucket(BUCKET).s3_key_prefix(prefix);
+    let import = client.import_table().s3_bucket_source(source.build().expect("complete"));
+    import
+        .input_format(format)
+        .table_creation_parameters(parameters(table).build().expect("complete"))
 }
 
 async fn import_begun(request: ImportRequest) -> String {

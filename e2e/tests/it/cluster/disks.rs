@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-use aws_sdk_dynamodb::types::AttributeValue;
+use aws_sdk_dynamodb::types::{AttributeValue, InputFormat};
 use serde_json::Value;
 use stator_e2e::client::{KeyAttribute, make_table, table_request};
 use stator_e2e::cluster::Cluster;
@@ -16,6 +16,8 @@ use stator_e2e::wait::{eventually, until_ok};
 
 use super::NODES;
 use super::load::Load;
+use crate::backups::{back_up, until_available};
+use crate::transfer::import_request;
 
 /// Replicas and votes are replaced one after the other.
 const REPAIR_LIMIT: Duration = Duration::from_secs(120);
@@ -177,7 +179,11 @@ async fn no_request_is_refused_while_a_leader_with_a_full_disk_hands_over() {
     }
     let mut cluster = Cluster::start(NODES).await;
     let key = KeyAttribute::new("id", 'S');
-    make_table(&cluster.retrying_client(), "Notes", key, None).await;
+    let (store, client) = (tempfile::tempdir().unwrap(), cluster.retrying_client());
+    cluster.admin(0, &format!("object-store put default file://{}", store.path().display())).await;
+    make_table(&client, "Notes", key, None).await;
+    let backup = back_up(&client, "Notes").await;
+    until_available(&client, &backup).await;
     let disk = move_to_small_disk(&mut cluster, FULL).await;
     let order = format!("lead p0 node-{FULL}");
     until_ok(REPAIR_LIMIT, async || cluster.try_admin(FULL, &order).await).await;
@@ -194,9 +200,13 @@ async fn no_request_is_refused_while_a_leader_with_a_full_disk_hands_over() {
         put.item("id", AttributeValue::S(at.to_string())).send()
     };
     let create = table_request(&clients[FULL], "Later", key, None).send();
-    let (local, forwarded, created) = tokio::join!(put(FULL), put(FULL + 1), create);
-    let errors = (local.err(), forwarded.err(), created.err());
-    assert!(matches!(errors, (None, None, None)), "{errors:?}");
+    let restore = clients[FULL].restore_table_from_backup().backup_arn(backup);
+    let restore = restore.target_table_name("Restored").send();
+    let import = import_request(&clients[FULL], "Imported", "notes/", InputFormat::Csv).send();
+    let (local, forwarded, created, restored, imported) =
+        tokio::join!(put(FULL), put(FULL + 1), create, restore, import);
+    let errors = (local.err(), forwarded.err(), created.err(), restored.err(), imported.err());
+    assert!(matches!(errors, (None, None, None, None, None)), "{errors:?}");
     cluster.assert_sound();
     drop(cluster);
 }
