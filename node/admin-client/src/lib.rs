@@ -159,6 +159,11 @@ impl Client {
         self.order(Method::DELETE, &format!("/v1/deleted-tables/{id}"), None::<&()>).await
     }
 
+    /// Takes a table out of the unchecked ones.
+    pub async fn mark_checked(&self, name: &str) -> Result<(), Error> {
+        self.order(Method::POST, &format!("/v1/tables/{name}/mark-checked"), None::<&()>).await
+    }
+
     /// Has a table be as it is declared.
     pub async fn declare_table(&self, name: &str, table: &DeclareTable) -> Result<(), Error> {
         self.order(Method::PUT, &format!("/v1/tables/{name}"), Some(table)).await

@@ -92,6 +92,9 @@ pub struct Status {
     pub catalog_leader: Option<Id<NodeId>>,
     /// Of all tables.
     pub partitions: Counts,
+    /// The tables that may have been compressed without checksums, at feature level 14, and that no operator has marked as checked.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unchecked_tables: Vec<String>,
 }
 
 /// What was deleted to let tests begin anew.

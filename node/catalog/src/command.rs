@@ -95,6 +95,8 @@ pub enum Command {
         /// What is to change.
         command: ScalingCommand,
     },
+    /// The table of this name is no longer [unchecked](crate::Catalog::unchecked_tables).
+    MarkChecked(String),
     /// Enforce these limits of throughput.
     SetThroughput(ThroughputMode),
     /// Leave these partitions to the [balancer](crate::balance) from now on. Those that are gone are passed over.

@@ -32,6 +32,7 @@ mod split;
 mod time_to_live;
 mod transactions;
 mod trigger;
+mod unchecked;
 mod update;
 mod votes;
 
@@ -96,6 +97,7 @@ impl Catalog {
             Command::Scaling { table, command } => self.decide_scaling(table, command, now),
             Command::Weigh(partitions) => self.weigh(partitions),
             Command::PauseBalance(is_paused) => self.pause_balance(*is_paused),
+            Command::MarkChecked(name) => self.mark_checked(name),
             Command::SetThroughput(mode) => self.set_throughput(*mode),
             Command::Archive(command) => self.decide_archive(command, now),
             Command::Job(command) => self.decide_job(command, now),

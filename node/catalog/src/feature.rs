@@ -77,8 +77,12 @@ impl FeatureLevel {
     pub const COMPRESSION: Self = Self(14);
     /// Tables may have vector indexes.
     pub const VECTOR_INDEXES: Self = Self(14);
+    /// Each value that a node compresses has a checksum, and the catalog lists the tables that may have had others.
+    pub const CHECKED_COMPRESSION: Self = Self(15);
+    /// Policies may limit searches to HASH values.
+    pub const SEARCH_CONDITIONS: Self = Self(15);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
-    pub const NEXT: Self = Self(15);
+    pub const NEXT: Self = Self(16);
 
     /// The level with this number.
     pub const fn new(raw: u32) -> Self {
@@ -108,7 +112,7 @@ impl FeatureRange {
     /// What this build can read and write.
     pub const SUPPORTED: Self = Self {
         min: FeatureLevel::ONE_NODE,
-        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::AWS_POLICIES },
+        max: if cfg!(next_format) { FeatureLevel::NEXT } else { FeatureLevel::CHECKED_COMPRESSION },
     };
 
     /// From `min` to `max`; `None` if there is no level in it.

@@ -73,6 +73,7 @@ impl Founding {
         let last = described.last().map_or(first_replica, |node| node.replica);
         let meta = Meta {
             is_balance_paused: false,
+            unchecked_tables: Vec::new(),
             cluster: self.cluster,
             node: founder,
             replica: first_replica,

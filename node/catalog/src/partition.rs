@@ -170,4 +170,6 @@ pub struct Meta {
     pub is_balance_paused: bool,
     /// The id of the next replica of the catalog itself. All lower ones are spent.
     pub next_catalog_replica: ReplicaId,
+    /// See [`Catalog::unchecked_tables`](crate::Catalog::unchecked_tables). Some may be deleted since.
+    pub unchecked_tables: Vec<TableId>,
 }

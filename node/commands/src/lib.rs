@@ -108,6 +108,10 @@ impl AdminCli {
                 let tables = self.client.tables().await?;
                 self.show(&tables, || show::tables(&tables.tables));
             }
+            AdminCommand::MarkChecked { table } => {
+                self.client.mark_checked(plain(table)?).await?;
+                self.done(|| format!("{table} is marked as checked"));
+            }
             AdminCommand::Trigger(command) => return self.trigger(command).await,
             AdminCommand::DeletedTable(command) => self.deleted_table(command).await?,
             AdminCommand::Partitions => {

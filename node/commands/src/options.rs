@@ -42,6 +42,13 @@ pub enum AdminCommand {
     Nodes,
     /// List the tables, their owners, and to when they can be restored
     Tables,
+    /// Stop naming a table as unchecked in `status`, once you have compared its items with a good copy
+    ///
+    /// Tables that were compressed at feature level 14 had no checksums, and may hold other items than were written.
+    MarkChecked {
+        /// The table
+        table: String,
+    },
     /// List and purge the deleted tables whose streams can still be read
     #[command(subcommand)]
     DeletedTable(DeletedTableCommand),

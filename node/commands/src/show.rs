@@ -52,6 +52,7 @@ pub(super) fn status(
     let full = nodes.iter().filter(|node| node.disk_full);
     rows.extend(full.map(|node| ("  disk nearly full", name(nodes, node.id))));
     rows.extend(failing.into_iter().map(|task| ("  failing task", task)));
+    rows.extend(unchecked(status).map(|tables| ("unchecked tables", tables)));
     rows.extend([
         ("partitions", counts.total.to_string()),
         ("  under-replicated", counts.under_replicated.to_string()),
@@ -59,6 +60,16 @@ pub(super) fn status(
         ("  changing", counts.changing.to_string()),
     ]);
     table(rows.into_iter().map(|(what, value)| vec![what.to_owned(), value]).collect())
+}
+
+/// The unchecked tables and what to do about them, if there are any.
+pub fn unchecked(status: &Status) -> Option<String> {
+    let (names, program) = (status.unchecked_tables.join(", "), program());
+    (!names.is_empty()).then(|| {
+        format!(
+            "{names}: they may have been compressed without checksums; compare each with a good copy, then `{program} admin mark-checked TABLE`"
+        )
+    })
 }
 
 pub(super) fn nodes(nodes: &[Node], now: UnixMillis) -> String {

@@ -88,6 +88,7 @@ pub async fn operate(here: &impl Environment, order: &Order) -> Result<(), Failu
         | Order::Node(_)
         | Order::ReleaseTable(..)
         | Order::PurgeTable(_)
+        | Order::MarkChecked(_)
         | Order::ScaleTable(..)
         | Order::PutAccessKey(..)
         | Order::ChangeAccessKey(..)
@@ -130,6 +131,7 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
             let command = ScalingCommand::Units { index: index.clone(), from, to };
             Ok(CatalogCommand::Scaling { table: name.clone(), command })
         }
+        Order::MarkChecked(name) => Ok(CatalogCommand::MarkChecked(name.clone())),
         Order::Node(order) => Ok(order.command()),
         // What is absent is taken from the key as it is: not from a catalog that is behind.
         Order::PutAccessKey(..) | Order::ChangeAccessKey(..)
@@ -160,6 +162,7 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
         Order::DeclareTable(..)
         | Order::ReleaseTable(..)
         | Order::PurgeTable(_)
+        | Order::MarkChecked(_)
         | Order::ScaleTable(..)
         | Order::PutAccessKey(..)
         | Order::ChangeAccessKey(..)

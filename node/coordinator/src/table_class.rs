@@ -28,9 +28,7 @@ fn class(view: &Published, table: &TableDescription) -> Option<TableClass> {
         Some(indexed) => view.catalog.table(&indexed)?,
         None => table,
     };
-    let is_concerned =
-        table.settings.class != TableClass::Standard || table.history.class.is_some();
-    (is_concerned && view.catalog.has_level(FeatureLevel::COMPRESSION))
+    (table.may_be_compressed() && view.catalog.has_level(FeatureLevel::COMPRESSION))
         .then_some(table.settings.class)
 }
 

@@ -12,7 +12,8 @@ use std::time::Duration;
 use stator_catalog::Command;
 use stator_model::{PartitionId, TableDescription, Timestamp, UnixMillis};
 use stator_replica::{
-    CatalogRequest, Event, ReplicaHandle, deleted, expiry, outdated, rebuild, relieve, unshown,
+    CatalogRequest, Damage, Event, ReplicaHandle, deleted, expiry, outdated, rebuild, relieve,
+    unshown,
 };
 
 use self::backlog::Backlog;
@@ -171,6 +172,10 @@ async fn take_step(
 
 /// Has global indexes made anew that lack what was lost.
 fn rebuild_indexes(here: &impl Environment, handle: &ReplicaHandle, table: &TableDescription) {
+    // A new index could not be filled until all undecodable items are replaced.
+    if handle.damage() == Some(Damage::Undecodable) {
+        return;
+    }
     let wanted = rebuild::wanted(here.engine(), handle, table);
     let wanted = here.readable(handle.partition(), UNREADABLE, wanted);
     for index in wanted.into_iter().flatten() {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use crate::{
     Archiving, AttributeMap, DescriptionVersion, GlobalIndex, HashSecret, KeyValue, Loading,
-    LocalIndex, Location, PrimaryKey, Replication, Stream, TableHistory, TableId, TableSettings,
-    TimeToLive, UnitChanges, UnixMillis, limits,
+    LocalIndex, Location, PrimaryKey, Replication, Stream, TableClass, TableHistory, TableId,
+    TableSettings, TimeToLive, UnitChanges, UnixMillis, limits,
 };
 
 /// The type of a key attribute.
@@ -311,6 +311,11 @@ impl TableDescription {
     /// Whether clients can name it: it holds neither the entries of an index nor the rows of transactions, and is no remains.
     pub fn is_named(&self) -> bool {
         self.index_of.is_none() && self.id != TableId::TRANSACTIONS && self.remains.is_none()
+    }
+
+    /// Whether it has, or once had, the class that stores compress.
+    pub fn may_be_compressed(&self) -> bool {
+        self.settings.class != TableClass::Standard || self.history.class.is_some()
     }
 
     /// How the table or this global index is paid for, and when its units were changed; `None` if there is no such index.

@@ -221,6 +221,14 @@ impl ItemCommand {
             || matches!(self, Self::Merge(merge) if !merge.write.is_delete)
     }
 
+    /// Whether it is a put or a delete that neither depends on the old item nor returns it.
+    pub fn replaces_item(&self) -> bool {
+        if let Self::Put(put) = self {
+            return put.precondition.condition().is_none() && !put.return_old;
+        }
+        matches!(self, Self::Delete(delete) if delete.precondition.condition().is_none() && !delete.return_old)
+    }
+
     /// Whether it needs the stamp of what it finds. Other writes get a later one without a look.
     #[inline]
     pub fn reads_stamp(&self) -> bool {

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::fmt;
 
-use stator_model::Item;
+use stator_model::{Item, ItemView};
 
 use self::code::TextKey;
 use crate::JsonWriter;
@@ -237,6 +237,17 @@ impl ApiError {
     /// The node failed. The message says nothing of how: that is for the log.
     pub fn internal() -> Self {
         Self::new(ErrorCode::InternalServerError, "Internal server error")
+    }
+
+    /// No replica can decode the item with this key.
+    pub fn undecodable(key: &dyn ItemView) -> Self {
+        let mut json = JsonWriter::new();
+        json.item(key);
+        let message = format!(
+            "The item with the key {} is damaged on all replicas: delete it without a condition, and put it again",
+            String::from_utf8_lossy(&json.into_bytes())
+        );
+        Self::new(ErrorCode::InternalServerError, message)
     }
 
     /// The node cannot answer now; trying again soon may work.

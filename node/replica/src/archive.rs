@@ -194,7 +194,7 @@ impl<'a> Source<'a> {
                 return Ok(Some(Bytes::copy_from_slice(location.as_bytes())));
             }
             let mut bytes = Vec::with_capacity(value.len());
-            StoredItem::parse(value)?.put_binary(&mut bytes);
+            StoredItem::decode(self.handle.tablet(), &key, value)?.put_binary(&mut bytes);
             has_room = take(&location, bytes.into());
         }
         Ok(None)

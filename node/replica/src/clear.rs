@@ -6,7 +6,7 @@ use stator_model::{PartitionId, TabletId};
 use stator_store::state::PartitionState;
 use stator_store::{Batch, Engine, Result, keys, own_entries, own_items};
 
-use crate::ReplicaHandle;
+use crate::{ReplicaHandle, undecodable};
 
 /// Entries that are deleted at one time.
 const AT_ONCE: usize = 1_000;
@@ -55,7 +55,7 @@ impl Clearing {
             false => Box::new(own_entries(&*view, tablet, own, &from)),
         };
         for entry in entries.take(AT_ONCE) {
-            self.after = entry?.0.to_vec();
+            self.after = undecodable::key_of(entry)?;
             batch.delete(tablet, &self.after);
         }
         drop(view);

@@ -11,7 +11,7 @@ use stator_model::{
     DescriptionVersion, Intent, LastWrite, LogIndex, NodeId, PartitionId, ReplicaId, SharedItem,
     TableDescription, TableId, TabletId, Timestamp, UnixMillis, planted,
 };
-use stator_operation::{Current, ItemCommand, Preview, Written};
+use stator_operation::{Current, EntryWrite, ItemCommand, Preview, Written};
 use stator_protocol::ApiError;
 
 use crate::apply::{Applied, ApplyTask};
@@ -112,6 +112,8 @@ pub struct Prefetched {
     pub preview: Option<Box<Preview>>,
     /// Bytes of the item's collection; 0 where nothing asks for them.
     pub collection_bytes: u64,
+    /// If the command replaces an item that cannot be decoded, the deletions of its entries in local indexes.
+    pub undecodable: Option<Box<[EntryWrite]>>,
 }
 
 /// Changes of a partition's own records: those that no command reads.

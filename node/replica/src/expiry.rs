@@ -127,7 +127,7 @@ fn missing(
             return Ok((effects, Some(Bytes::copy_from_slice(location.as_bytes()))));
         }
         bytes += value.len();
-        let expiry = Expiry::of(&StoredItem::parse(value)?, attribute);
+        let expiry = Expiry::of(&StoredItem::decode(tablet, &key, value)?, attribute);
         let entry = expiry.map(|expiry| entry(expiry, &location, true));
         written += entry.as_ref().map_or(0, Effect::bytes);
         effects.extend(entry);

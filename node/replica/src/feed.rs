@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use stator_model::{
-    DescriptionVersion, Filling, GlobalIndex, ItemSize, ItemView, Location, LogIndex, PartitionId,
-    SharedItem, TableDescription, TableId, TabletId, Timestamp, is_same_item, planted, to_item,
+    DescriptionVersion, Filling, GlobalIndex, Item, ItemSize, ItemView, Location, LogIndex,
+    PartitionId, SharedItem, TableDescription, TableId, Timestamp, is_same_item, planted, to_item,
 };
 use stator_operation::CapacityUnits;
 use stator_operation::feed::{EntryChange, Feed};
@@ -25,7 +25,7 @@ use crate::entry::Effect;
 use crate::event::Upkeep;
 use crate::lag::IndexStatus;
 use crate::read::read_item;
-use crate::{NotDone, ReplicaHandle, rebuild};
+use crate::{Damage, NotDone, ReplicaHandle, rebuild};
 
 /// Bytes of one feed, about: it may exceed them by one change or item. An entry of its log has room for that.
 const BYTES: usize = 1 << 20;
@@ -150,35 +150,46 @@ pub fn next(
     let next = match &progress.next {
         Some(from) => {
             let room = (portion.items(count), BYTES - bytes);
-            add_items(&mut feed.changes, (table, index), (&*view, tablet, &state), from, room)?
+            add_items(&mut feed.changes, (table, index), (&*view, handle, &state), from, room)?
         }
         None => None,
     };
-    Ok(Some((feed, IndexProgress { until, next })))
+    let after = IndexProgress { until, next };
+    Ok((after != *progress).then_some((feed, after)))
 }
 
 /// Adds the entries of so many items, and about so many bytes, from a location on. Returns how far that goes.
+///
+/// It stops at an item that cannot be decoded, and changes go on: else the index would hold up the write that replaces the item.
 fn add_items(
     changes: &mut Vec<EntryChange>,
     (table, index): (&TableDescription, &GlobalIndex),
-    (view, tablet, state): (&dyn ReadView, TabletId, &PartitionState),
+    (view, handle, state): (&dyn ReadView, &ReplicaHandle, &PartitionState),
     from: &[u8],
     (most, room): (usize, usize),
 ) -> Result<Option<Bytes>, Error> {
     // A pass that a parent began may not have come to this range yet.
     let (start, end) = keys::item_bounds(&state.range);
     let start = start.max(keys::item_bound(from));
+    let tablet = handle.tablet();
     let items = view.scan(tablet, Bound::Included(&start), Bound::Excluded(&end));
     let mut bytes = 0;
-    for (count, item) in items.enumerate() {
-        let (key, value) = item?;
+    for (count, entry) in items.enumerate() {
+        let decode = |(key, value): (Bytes, _)| Ok((StoredItem::decode(tablet, &key, value)?, key));
+        let (item, key) = match entry.and_then(decode) {
+            Err(Error::Undecodable { key, .. }) => {
+                handle.mark_damaged(Damage::Undecodable);
+                return Ok(Some(Bytes::copy_from_slice(keys::item_location(&key).unwrap_or(from))));
+            }
+            decoded => decoded?,
+        };
         let Key::Item(location) = Key::parse(&key)? else { continue };
         if count >= most || bytes >= room {
             return Ok(Some(Bytes::copy_from_slice(location.as_bytes())));
         }
-        bytes += value.len() + location.as_bytes().len();
+        bytes += item.value().len() + location.as_bytes().len();
         // An item that cannot be in the index is skipped, as in the service.
-        let entry = index.entry(&table.key_schema, &StoredItem::parse(value)?);
+        let entry = index.entry(&table.key_schema, &item);
         let entry = entry.and_then(|entry| Some((index.location(table, &entry)?, entry)));
         changes.extend(entry.map(|(location, entry)| EntryChange {
             at: None,
@@ -367,7 +378,13 @@ pub fn prefetch_feed(
     let key = source_key(handle.partition(), feed);
     let until = engine.get(handle.tablet(), &key)?;
     let until = until.map_or(Ok(Timestamp::ZERO), |value| cursor::decode(&value))?;
-    let entry = |change: &EntryChange| read_item(engine, handle, &change.location);
+    let entry = |change: &EntryChange| match read_item(engine, handle, &change.location) {
+        // Only its size is needed, and an index that takes nothing holds up the writes of its table.
+        Err(Error::Undecodable { .. }) if handle.is_last_copy() => {
+            Ok(Some(Arc::new(Item::new()) as SharedItem))
+        }
+        entry => entry,
+    };
     let entries = feed.changes.iter().map(entry).collect::<Result<_, _>>()?;
     Ok(PrefetchedEntries { applied, applied_until: until, entries })
 }

@@ -7,7 +7,7 @@
 //! After they have read the store, readers look whether that counts ([`ReplicaHandle::vouches_for`]): the replica may have ended meanwhile,
 //! or its partition may have been split.
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::Duration;
 
@@ -42,7 +42,8 @@ pub struct ReplicaHandle {
     ended: AtomicBool,
     has_only_streams: AtomicBool,
     asleep: AtomicBool,
-    is_damaged: AtomicBool,
+    /// A [`Damage`], or [`SOUND`].
+    damage: AtomicU8,
     /// It leads, and no healthy replica could take over.
     is_last_copy: AtomicBool,
     /// Until when no other node can lead, in microseconds; [`FOR_EVER`] if none ever can.
@@ -87,6 +88,17 @@ const NEW_UP_TO: LogIndex = LogIndex::new(4);
 /// No node has this id.
 const NO_NODE: u64 = u64::MAX;
 
+const SOUND: u8 = 0;
+
+/// What is wrong with a replica. The later one outranks the earlier.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Damage {
+    /// Some items cannot be decoded. That is over once all of them are replaced.
+    Undecodable = 1,
+    /// A file is damaged, or the replica differs from the others. Only a rebuild ends that.
+    Lasting = 2,
+}
+
 type Wake = Box<dyn FnOnce() + Send>;
 
 /// Whether a read may go to the store now.
@@ -119,7 +131,7 @@ impl ReplicaHandle {
                 state.description_version == DescriptionVersion::LAST,
             ),
             asleep: AtomicBool::new(false),
-            is_damaged: AtomicBool::new(false),
+            damage: AtomicU8::new(SOUND),
             is_last_copy: AtomicBool::new(false),
             lease: AtomicU64::new(0),
             complete: AtomicU64::new(0),
@@ -182,13 +194,32 @@ impl ReplicaHandle {
     }
 
     /// Notes that the tablet does not hold what it should. The group rebuilds the replica, which then has another handle.
-    pub fn mark_damaged(&self) {
-        self.is_damaged.store(true, Ordering::Release);
+    pub fn mark_damaged(&self, damage: Damage) {
+        self.damage.fetch_max(damage as u8, Ordering::AcqRel);
     }
 
-    /// Whether it was [marked](Self::mark_damaged).
+    /// Notes that all its items can be decoded again. Other damage stays.
+    pub fn mark_decodable(&self) {
+        let (from, order) = (Damage::Undecodable as u8, Ordering::SeqCst);
+        if self.damage.compare_exchange(from, SOUND, order, order).is_ok() {
+            self.set_last_copy(false);
+        }
+    }
+
+    /// How it was [marked](Self::mark_damaged).
+    pub fn damage(&self) -> Option<Damage> {
+        let marked = self.damage.load(Ordering::Acquire);
+        [Damage::Undecodable, Damage::Lasting].into_iter().find(|damage| *damage as u8 == marked)
+    }
+
+    /// Whether it was.
     pub fn is_damaged(&self) -> bool {
-        self.is_damaged.load(Ordering::Acquire)
+        self.damage.load(Ordering::Acquire) != SOUND
+    }
+
+    /// Whether it is damaged, and no other replica can answer in its place.
+    pub fn is_last_copy(&self) -> bool {
+        self.is_damaged() && !self.must_yield()
     }
 
     /// Whether it is damaged, and leaves requests and snapshots to other replicas. A last copy serves what it can.
@@ -417,7 +448,10 @@ impl ReplicaHandle {
     /// What a follower must have applied to answer a consistent read of an item, which began before `now`. `None` if this replica
     /// could not answer it at once.
     pub fn read_index(&self, key: KeyHash, now: Duration) -> Option<LogIndex> {
-        (self.read_point(|| now) == ReadPoint::Now).then(|| self.read_indexes.of(key))
+        match self.read_point(|| now) {
+            ReadPoint::Now => Some(self.read_indexes.of(key)),
+            ReadPoint::At(_) | ReadPoint::Unproven | ReadPoint::NotServing => None,
+        }
     }
 
     /// Where an eventually consistent read may begin, which has to see what was acknowledged longer than `bound`

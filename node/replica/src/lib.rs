@@ -49,6 +49,7 @@ mod tail;
 pub mod tombstones;
 pub mod trigger;
 mod trim;
+pub mod undecodable;
 pub mod vectors;
 pub mod watches;
 
@@ -67,7 +68,7 @@ pub use event::{
 };
 pub use fresh::STALENESS;
 pub use group::{Fault, Refused};
-pub use handle::{ReadPoint, ReplicaHandle};
+pub use handle::{Damage, ReadPoint, ReplicaHandle};
 pub use intents::{Intents, Located};
 pub use lag::LagLimits;
 pub use machine::{ChangeLimits, ShardLimits};

@@ -63,23 +63,37 @@ pub fn prefetch(
     stator_model::pause::point();
     // The applied index is read first: what is read then is at least as new.
     let applied = handle.applied();
-    let stored = engine.get(handle.tablet(), &keys::item_key(command.location()))?;
-    let stored = stored.map(StoredItem::parse).transpose()?;
+    let stored = stored_item(engine, handle, command.location())?;
     let last_write = match &stored {
         _ if !command.reads_stamp() => None,
         Some(item) => Some(LastWrite { stamp: item.header().stamp(), is_delete: false }),
         None => tombstones::last_delete(engine, handle, command.location())?,
     };
     let item = stored.map(|item| Arc::new(item) as SharedItem);
-    let collection_bytes = match command.collection() {
-        None => 0,
-        Some(collection) => {
-            let value = engine.get(handle.tablet(), &keys::collection_key(collection))?;
-            value.map_or(Ok(0), |value| collection::decode(&value))?
-        }
-    };
+    let collection_bytes = collection_bytes(engine, handle, command)?;
     let preview = command.preview(item.clone());
-    Ok(Prefetched { applied, item, last_write, preview, collection_bytes })
+    Ok(Prefetched { applied, item, last_write, preview, collection_bytes, undecodable: None })
+}
+
+/// Bytes of the item's collection, if the command asks for them.
+pub(crate) fn collection_bytes(
+    engine: &dyn Engine,
+    handle: &ReplicaHandle,
+    command: &ItemCommand,
+) -> Result<u64, Error> {
+    let Some(collection) = command.collection() else { return Ok(0) };
+    let value = engine.get(handle.tablet(), &keys::collection_key(collection))?;
+    Ok(value.map_or(Ok(0), |value| collection::decode(&value))?)
+}
+
+#[inline]
+fn stored_item(
+    engine: &dyn Engine,
+    handle: &ReplicaHandle,
+    location: &Location,
+) -> Result<Option<StoredItem>, Error> {
+    let (tablet, key) = (handle.tablet(), keys::item_key(location));
+    engine.get(tablet, &key)?.map(|value| StoredItem::decode(tablet, &key, value)).transpose()
 }
 
 /// Looks one item up.
@@ -91,9 +105,7 @@ pub fn read_item(
     handle: &ReplicaHandle,
     location: &Location,
 ) -> Result<Option<SharedItem>, Error> {
-    let value = engine.get(handle.tablet(), &keys::item_key(location))?;
-    let stored = value.map(StoredItem::parse).transpose()?;
-    Ok(stored.map(|item| Arc::new(item) as SharedItem))
+    Ok(stored_item(engine, handle, location)?.map(|item| Arc::new(item) as SharedItem))
 }
 
 fn read_versioned(
@@ -102,8 +114,7 @@ fn read_versioned(
     location: &Location,
     wanted: Wanted,
 ) -> Result<Versioned, Error> {
-    let value = engine.get(handle.tablet(), &keys::item_key(location))?;
-    let Some(item) = value.map(StoredItem::parse).transpose()? else {
+    let Some(item) = stored_item(engine, handle, location)? else {
         let index = Some(handle.last_delete(location)).filter(|_| !planted!(MissingWithoutVersion));
         let version = Version::Missing(handle.partition(), index.unwrap_or_default());
         return Ok(Versioned { version, size: ItemSize(0), item: None });
@@ -126,8 +137,9 @@ fn read_range(engine: &dyn Engine, handle: &ReplicaHandle, walk: &Walk) -> Resul
             while !room.is_used_up()
                 && let Some(entry) = next(&mut entries, walk.order)
             {
-                let (_, value) = entry?;
-                let row = Row { item: Arc::new(StoredItem::parse(value)?), behind: None };
+                let (key, value) = entry?;
+                let item = Arc::new(StoredItem::decode(tablet, &key, value)?);
+                let row = Row { item, behind: None };
                 room.take(&row);
                 rows.push(row);
             }
@@ -170,11 +182,11 @@ fn read_entries(
             continue;
         }
         passed = 0;
-        let item: SharedItem = Arc::new(StoredItem::parse(value)?);
+        let item: SharedItem = Arc::new(StoredItem::decode(tablet, &key, value)?);
         let behind = if source.with_items {
-            let location = apart.item(source.sort).ok_or(Error::IndexEntry)?;
-            let value = view.get(tablet, &keys::item_key(&location))?.ok_or(Error::IndexEntry)?;
-            Some(Arc::new(StoredItem::parse(value)?) as SharedItem)
+            let key = keys::item_key(&apart.item(source.sort).ok_or(Error::IndexEntry)?);
+            let value = view.get(tablet, &key)?.ok_or(Error::IndexEntry)?;
+            Some(Arc::new(StoredItem::decode(tablet, &key, value)?) as SharedItem)
         } else {
             None
         };

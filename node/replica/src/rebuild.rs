@@ -2,7 +2,7 @@
 //!
 //! A table and its indexes [recover](crate::recover) to different ends, and it is unknown what of one is missing in the other. So each
 //! partition that was recovered holds a record for each index that it has to do with. Its leader has the catalog put another index in
-//! the place of that one, again and again until it is so.
+//! the place of that one, again and again until it is so. The same follows if an [undecodable](crate::undecodable) item is replaced.
 
 use std::ops::Bound;
 
@@ -15,7 +15,7 @@ use crate::ReplicaHandle;
 /// The name of the record, before the id of the index.
 const NAME: &[u8] = b"rebuild ";
 
-/// The records of a partition that was recovered.
+/// The records with which a partition asks for that.
 pub(crate) fn records(
     partition: PartitionId,
     table: &TableDescription,

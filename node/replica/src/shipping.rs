@@ -240,7 +240,7 @@ impl<'a> Source<'a> {
                 (self.table.key_schema.key_at(&location), Tombstone::decode(&value)?.stamp);
             return Ok(key.map(|key| shipped(&key, stamp, true)));
         }
-        let item = StoredItem::parse(value)?;
+        let item = StoredItem::decode(self.handle.tablet(), key, value)?;
         let stamp = item.header().stamp();
         let is_others = self.members.peers().any(|(id, ..)| id == stamp.region);
         Ok((!is_others).then(|| shipped(&item, stamp, false)))

@@ -28,6 +28,7 @@ use crate::event::{Event, ReceivedSnapshot};
 use crate::group::Restored;
 use crate::handle::ReplicaHandle;
 use crate::start::load_catalog;
+use crate::undecodable;
 
 const VERSION: u8 = 1;
 /// How much a piece of a snapshot weighs between nodes: see [`SnapshotOrder::send`].
@@ -127,7 +128,7 @@ impl SnapshotOrder {
         };
         let mut weight = 0;
         for entry in own_entries(&*view, tablet, (self.partition(), &range), &[]) {
-            let (key, value) = entry?;
+            let (key, value) = undecodable::checked(&self.handle, entry)?;
             if weight >= piece_bytes {
                 weight = 0;
                 if !put(piece.seal()) {

@@ -257,13 +257,8 @@ impl Environment for Surroundings {
         &self.engine
     }
 
-    fn readable<T>(
-        &self,
-        _partition: PartitionId,
-        _what: &'static str,
-        read: stator_store::Result<T>,
-    ) -> Option<T> {
-        read.inspect_err(|error| self.lock().traces.failed = Some(error.to_string())).ok()
+    fn report_unreadable(&self, _: PartitionId, _: &'static str, error: &stator_store::Error) {
+        self.lock().traces.failed = Some(error.to_string());
     }
 
     fn view<T>(&self, look: impl FnOnce(&Published) -> T) -> T {

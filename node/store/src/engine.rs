@@ -265,7 +265,7 @@ pub trait ReadView: Send {
     /// If the disk cannot be read or a block's checksum does not fit.
     fn get(&self, tablet: TabletId, key: &[u8]) -> Result<Option<Value>>;
 
-    /// The entries of a tablet whose keys lie between the bounds. Reads lazily; an error ends it.
+    /// The entries of a tablet whose keys lie between the bounds. Reads lazily; any error but [`Error::Undecodable`] ends it.
     fn scan(&self, tablet: TabletId, start: Bound<&[u8]>, end: Bound<&[u8]>) -> Entries<'_>;
 }
 

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use fjall::LsmError;
 use stator_model::TabletId;
 
+use crate::Value;
 use crate::record::Malformed;
 
 /// The result of a call on the store.
@@ -141,13 +142,13 @@ pub enum Error {
         /// Where it lies.
         tablet: TabletId,
     },
-    /// A compressed value is malformed, or its dictionary is missing.
-    #[error(
-        "a value of {tablet} cannot be decompressed: rebuild this node's replicas from the other nodes"
-    )]
-    Compressed {
+    /// An item or an entry of a local index does not decompress to what was written, or is none. Other values can be read still.
+    #[error("an item of {tablet} cannot be decoded")]
+    Undecodable {
         /// Where it lies.
         tablet: TabletId,
+        /// Its key in the tablet, which stays out of logs.
+        key: Value,
     },
     /// The tablet names a keyspace that does not exist, or a prefix that is the store's own.
     #[error("{tablet} cannot exist")]
@@ -171,7 +172,7 @@ impl Error {
             | Self::Open { .. }
             | Self::Engine(_)
             | Self::Undecryptable { .. }
-            | Self::Compressed { .. }
+            | Self::Undecodable { .. }
             | Self::IndexEntry
             | Self::Unsorted { .. }
             | Self::NoSuchTablet { .. } => false,
@@ -195,11 +196,16 @@ impl Error {
             | Self::Engine(_)
             | Self::Poisoned { .. }
             | Self::Undecryptable { .. }
-            | Self::Compressed { .. }
+            | Self::Undecodable { .. }
             | Self::IndexEntry
             | Self::Unsorted { .. }
             | Self::NoSuchTablet { .. } => false,
         }
+    }
+
+    /// The error of a value with this key.
+    pub(crate) fn undecodable(tablet: TabletId, key: &[u8]) -> Self {
+        Self::Undecodable { tablet, key: key.into() }
     }
 
     /// The error of a file operation; refusals to write are distinguished.

@@ -13,10 +13,10 @@
 use std::fmt;
 
 use stator_model::binary::{self, Nobody};
-use stator_model::{Item, ItemSize, ItemView, RegionId, Stamp, Timestamp, ValueVisitor};
+use stator_model::{Item, ItemSize, ItemView, RegionId, Stamp, TabletId, Timestamp, ValueVisitor};
 
-use crate::Value;
 use crate::record::{Malformed, Problem, Reader};
+use crate::{Error, Value};
 
 #[cfg(test)]
 mod tests;
@@ -90,6 +90,15 @@ impl StoredItem {
         let size = binary::walk_attributes(&mut reader, &mut Nobody)?;
         reader.finish()?;
         Ok(Self { header, size, value })
+    }
+
+    /// The same for the value of a key in a tablet.
+    ///
+    /// # Errors
+    /// [`Error::Undecodable`].
+    #[inline]
+    pub fn decode(tablet: TabletId, key: &[u8], value: Value) -> crate::Result<Self> {
+        Self::parse(value).map_err(|_| Error::undecodable(tablet, key))
     }
 
     /// When and where it was written.

@@ -217,6 +217,13 @@ pub fn entry_location(key: &[u8]) -> Option<&[u8]> {
     key.strip_prefix(&[KeyKind::LocalIndexEntry as u8])
 }
 
+/// Whether the value of this key has the form of an item: it is one, or an entry of a local index.
+#[inline]
+pub fn holds_item(key: &[u8]) -> bool {
+    key.first()
+        .is_some_and(|&kind| kind == KeyKind::Item as u8 || kind == KeyKind::LocalIndexEntry as u8)
+}
+
 /// The key of the size of the item collection whose locations begin with this.
 pub fn collection_key(collection: &[u8]) -> Vec<u8> {
     behind(KeyKind::CollectionSize, collection)

@@ -31,6 +31,7 @@ fn answers_are_this_json() {
         node: node(1),
         feature_level: 2,
         possible_level: 3,
+        unchecked_tables: Vec::new(),
         throughput: Throughput::Enforce,
         catalog_leader: None,
         partitions: Counts { total: 4, under_replicated: 3, without_leader: 2, changing: 1 },

@@ -531,6 +531,7 @@ fn keys_of_records_are_golden() {
     let key = |change: &Change| change.encode(FeatureLevel::NODES).0;
     let meta = Meta {
         is_balance_paused: false,
+        unchecked_tables: Vec::new(),
         throughput: stator_model::ThroughputMode::Ignore,
         cluster: [0; 16],
         node: NodeId::new(1),

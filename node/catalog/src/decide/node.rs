@@ -206,7 +206,9 @@ impl Catalog {
             let (node, features) = (node.id, node.features);
             return Err(NodeRefusal::Features { node, features, level: to });
         }
-        let mut changes = vec![Change::PutMeta(Arc::new(Meta { level: to, ..Meta::clone(meta) }))];
+        let unchecked_tables = self.unchecked_tables().map(|table| table.id).collect();
+        let raised = Meta { level: to, unchecked_tables, ..Meta::clone(meta) };
+        let mut changes = vec![Change::PutMeta(Arc::new(raised))];
         if from < FeatureLevel::NODES {
             // What was only implied is written down.
             changes.extend(self.nodes().map(|node| Change::PutNode(Arc::clone(node))));

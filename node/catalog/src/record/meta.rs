@@ -1,7 +1,7 @@
 //! The record of the catalog itself.
 
 use bytes::Bytes;
-use stator_model::{NodeId, PartitionId, ReplicaId, ThroughputMode};
+use stator_model::{NodeId, PartitionId, ReplicaId, TableId, ThroughputMode};
 
 use super::{array, open, parse, seal};
 use crate::{Error, FeatureLevel, FeatureRange, Meta, RecordKind};
@@ -60,6 +60,9 @@ mod v2 {
         /// Likewise.
         #[prost(bool, tag = "9")]
         pub(super) is_balance_paused: bool,
+        /// Likewise. Ids of 16 bytes.
+        #[prost(bytes = "bytes", repeated, tag = "10")]
+        pub(super) unchecked_tables: Vec<Bytes>,
     }
 }
 
@@ -79,6 +82,7 @@ impl From<v1::Meta> for v2::Meta {
             next_catalog_replica: meta.replica.saturating_add(1),
             throughput: 0,
             is_balance_paused: false,
+            unchecked_tables: Vec::new(),
         }
     }
 }
@@ -112,6 +116,11 @@ pub(crate) fn encode(meta: &Meta) -> Bytes {
         next_catalog_replica,
         throughput,
         is_balance_paused: meta.is_balance_paused,
+        unchecked_tables: meta
+            .unchecked_tables
+            .iter()
+            .map(|id| Bytes::copy_from_slice(id.as_bytes()))
+            .collect(),
     };
     let is_next = cfg!(next_format) && meta.level >= FeatureLevel::NEXT;
     seal(if is_next { NEXT_VERSION } else { v2::VERSION }, &message)
@@ -150,7 +159,13 @@ impl TryFrom<v2::Meta> for Meta {
         if !FeatureRange::SUPPORTED.contains(level) {
             return Err(Error::UnknownLevel { level });
         }
+        let table = |id: &Bytes| array(KIND, "unchecked table", id).map(TableId::from_bytes);
         Ok(Self {
+            unchecked_tables: message
+                .unchecked_tables
+                .iter()
+                .map(table)
+                .collect::<Result<_, _>>()?,
             cluster: array(KIND, "cluster", &message.cluster)?,
             node: NodeId::new(message.node),
             replica: ReplicaId::new(message.replica),
@@ -172,7 +187,7 @@ impl TryFrom<v2::Meta> for Meta {
 mod tests {
     use stator_model::{NodeId, PartitionId, ReplicaId};
 
-    use super::{ThroughputMode, decode, encode};
+    use super::{TableId, ThroughputMode, decode, encode};
     use crate::{Error, FeatureLevel, Meta, RecordKind};
 
     #[test]
@@ -186,6 +201,7 @@ mod tests {
             next_catalog_replica: ReplicaId::new(2),
             throughput: ThroughputMode::Ignore,
             is_balance_paused: false,
+            unchecked_tables: Vec::new(),
         };
         let strict = Meta {
             level: FeatureLevel::THROUGHPUT,
@@ -197,6 +213,13 @@ mod tests {
         let paused = Meta { level: FeatureLevel::BALANCE, is_balance_paused: true, ..meta.clone() };
         assert!(encode(&paused).ends_with(b"\x30\x0e\x38\x02\x48\x01"));
         assert_eq!(decode(&encode(&paused)), Ok(paused));
+        let unchecked = Meta {
+            level: FeatureLevel::CHECKED_COMPRESSION,
+            unchecked_tables: vec![TableId::from_bytes(*b"fedcba9876543210")],
+            ..meta.clone()
+        };
+        assert!(encode(&unchecked).ends_with(b"\x30\x0f\x38\x02\x52\x10fedcba9876543210"));
+        assert_eq!(decode(&encode(&unchecked)), Ok(unchecked));
         let golden = b"\x01\x08\x01\x12\x100123456789abcdef\x18\x07\x20\x01\x28\xac\x02";
         assert_eq!(encode(&meta), golden.as_slice());
         assert_eq!(decode(golden), Ok(meta.clone()));

@@ -9,7 +9,7 @@ use kube::ResourceExt;
 use kube::api::ListParams;
 use serde::Serialize;
 use stator_admin::api::{Counts, NodeState};
-use stator_commands::tasks;
+use stator_commands::{show, tasks};
 use stator_operator::kinds::{BACKUPS_HEALTHY, Backup, Table};
 
 use crate::error::{Error, Result};
@@ -163,6 +163,8 @@ impl Status {
                 row.restorable_to = window.map(|it| stator_model::UnixMillis(it.to).to_string());
             }
         }
+        self.problems
+            .extend(show::unchecked(&status).map(|text| format!("unchecked tables {text}")));
         let counts = self.partitions.insert(status.partitions);
         let lacks = [(counts.under_replicated, "a replica"), (counts.without_leader, "a leader")];
         self.problems.extend(

@@ -22,6 +22,8 @@ pub enum Order {
     ReleaseTable(String, ReleaseTable),
     /// The streams of the deleted table with this id are to end now.
     PurgeTable(String),
+    /// The table of this name is no longer unchecked.
+    MarkChecked(String),
     /// The table of this name, or an index of it, is to have other units.
     ScaleTable(String, ScaleUnits),
     /// The access key of this id is to be accepted.
@@ -52,6 +54,7 @@ impl fmt::Display for Order {
                 write!(f, "table {name:?} is to be as {:?} says", table.object)
             }
             Self::PurgeTable(id) => write!(f, "deleted table {id:?} is to be purged"),
+            Self::MarkChecked(name) => write!(f, "table {name:?} is checked"),
             Self::ReleaseTable(name, release) => write!(f, "table {name:?}: {release:?}"),
             Self::ScaleTable(name, units) => write!(f, "table {name:?}: {units:?}"),
             Self::PutAccessKey(id, new) => {

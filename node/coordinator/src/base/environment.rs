@@ -17,6 +17,7 @@ use stator_replica::{Event, Published};
 use stator_store::Engine;
 use stator_trigger::{Answer, Call, Target};
 
+use crate::base::damage;
 use crate::{Observation, Settings, Shared};
 
 /// One node, as the functions of this crate see it.
@@ -36,13 +37,29 @@ pub trait Environment: Send + Sync + 'static {
 
     /// The store.
     fn engine(&self) -> &dyn Engine;
+    /// Reports that a partition could not be read, as `what`. Ends the process if the error is fatal.
+    fn report_unreadable(
+        &self,
+        partition: PartitionId,
+        what: &'static str,
+        error: &stator_store::Error,
+    );
     /// What was read of a partition; `None` if it could not be read, which is reported as `what`.
     fn readable<T>(
         &self,
         partition: PartitionId,
         what: &'static str,
         read: stator_store::Result<T>,
-    ) -> Option<T>;
+    ) -> Option<T>
+    where
+        Self: Sized,
+    {
+        let report = |error: &stator_store::Error| {
+            self.report_unreadable(partition, what, error);
+            damage::mark_undecodable(self, error);
+        };
+        read.inspect_err(report).ok()
+    }
     /// Looks at the newest view of the catalog and of the replicas here.
     fn view<T>(&self, look: impl FnOnce(&Published) -> T) -> T;
     /// Hands something to the core; `false` if that has ended.

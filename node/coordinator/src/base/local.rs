@@ -11,9 +11,10 @@ use stator_operation::{CapacityUnits, ItemCommand};
 use stator_protocol::{ApiError, ErrorCode};
 use stator_replica::{
     Answer, Event, NotDone, ProofRequest, Published, ReadPoint, ReplicaHandle, WriteRequest,
-    prefetch, read,
+    prefetch, read, undecodable,
 };
 use stator_route::Attempt;
+use stator_store::Error;
 use tokio::sync::oneshot;
 
 use crate::base::attempts::{self, Waiting};
@@ -114,9 +115,13 @@ async fn ask_core(
         None => None,
     };
     env.step().await;
-    let prefetched = prefetch(env.engine(), handle, &command);
+    let applied = handle.applied();
+    let mut prefetched = prefetch(env.engine(), handle, &command);
     if damage::is_met(env, handle, &prefetched) {
         return to_another(command);
+    }
+    if matches!(prefetched, Err(Error::Undecodable { .. })) && command.replaces_item() {
+        prefetched = undecodable::prefetch(env.engine(), handle, &command, applied);
     }
     let prefetched = readable(env, partition, prefetched)?;
     env.step().await;
@@ -310,7 +315,19 @@ fn readable<T>(
     partition: PartitionId,
     read: stator_store::Result<T>,
 ) -> Result<T, ApiError> {
-    env.readable(partition, "an item cannot be read", read).ok_or_else(ApiError::internal)
+    let refusal = read.as_ref().err().and_then(|error| naming_item(env, partition, error));
+    let found = env.readable(partition, "an item cannot be read", read);
+    found.ok_or_else(|| refusal.unwrap_or_else(ApiError::internal))
+}
+
+/// The answer that has the key of an item which cannot be decoded: a client has no other way to learn that.
+fn naming_item(env: &impl Environment, partition: PartitionId, error: &Error) -> Option<ApiError> {
+    let Error::Undecodable { key, .. } = error else { return None };
+    env.view(|view| {
+        let table = view.catalog.table(&view.catalog.partition(partition)?.table)?;
+        let location = undecodable::location(table, key).filter(|_| table.index_of.is_none())?;
+        Some(ApiError::undecodable(&table.key_schema.key_at(&location)?))
+    })
 }
 
 /// What is sent before the deadline; `None` if nothing is.

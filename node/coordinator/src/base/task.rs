@@ -99,10 +99,7 @@ impl Task {
         let table = |id| catalog.table(&id).map_or_else(|| id.to_string(), |it| it.name.clone());
         match self {
             Self::Feed(partition, index) => format!("{} {partition}", table(index)),
-            Self::Split(id) | Self::Restore(id) => match catalog.partition(id) {
-                Some(partition) => format!("{} {id}", table(partition.table)),
-                None => id.to_string(),
-            },
+            Self::Split(id) | Self::Restore(id) => with_table(catalog, id),
             Self::Trigger(id, since) => {
                 let table = catalog.partition(id).and_then(|it| catalog.table(&it.table));
                 format!("{} {id}", table.map(|it| it.trigger_name(since)).unwrap_or_default())
@@ -137,4 +134,10 @@ impl Task {
             | Self::Tombstones => String::new(),
         }
     }
+}
+
+/// A partition for people: the name of its table, and its id.
+pub(crate) fn with_table(catalog: &Catalog, id: PartitionId) -> String {
+    let table = catalog.partition(id).and_then(|partition| catalog.table(&partition.table));
+    table.map_or_else(|| id.to_string(), |table| format!("{} {id}", table.name))
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use stator_admin::api::{Failure, Id, NodeScrub, Reason, Scrub, ScrubProgress};
 use stator_catalog::{FeatureLevel, NodeState};
 use stator_model::{NodeId, PartitionId};
+use stator_replica::Damage;
 use stator_replica::digest::Progress;
 
 use super::{begin_here, requested};
@@ -118,7 +119,8 @@ async fn answer_here(env: &impl Environment, question: Question) -> Option<Answe
         }
         Question::Rebuild(partition) => {
             let handle = replica(env, PartitionId::new(partition))?;
-            damage::found(env, &handle, "its records differ from those of most replicas");
+            let why = "its records differ from those of most replicas";
+            damage::found(env, &handle, Damage::Lasting, why);
             Some(Answer::Marked)
         }
         Question::Healthy => Some(Answer::Healthy(env.view(|view| {

@@ -127,14 +127,14 @@ impl Core {
             };
             // The replica beside the leader is the first to stand for election: it has all that there was.
             let (replica, stands_first) = (here.group.replica(), here.group.is_leading());
-            let (members, is_damaged) = (self.members_of(parent), here.group.handle().is_damaged());
+            let (members, damage) = (self.members_of(parent), here.group.handle().damage());
             let place = ((child.id, replica), tablet);
             let (start, record) = self.factory.split_off(place, &child.state, stands_first, now);
             self.log.installed(record);
             let machine = self.factory.table_machine(child.id);
             self.open(start, child.state, &members, machine)?;
-            if let Some(child) = self.replicas.get(child.id).filter(|_| is_damaged) {
-                child.group.handle().mark_damaged();
+            if let Some((child, damage)) = self.replicas.get(child.id).zip(damage) {
+                child.group.handle().mark_damaged(damage);
             }
             let early = self.splits.early.iter().position(|(id, _)| *id == child.id);
             if let Some((_, (from, at, vote))) = early.and_then(|at| self.splits.early.remove(at)) {

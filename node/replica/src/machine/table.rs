@@ -31,6 +31,7 @@ use crate::{expiry, trigger};
 mod intents;
 mod regions;
 mod split;
+mod undecodable;
 
 /// Upkeep that waits, at most. What is refused is found again.
 const UPKEEP: usize = 4;
@@ -437,7 +438,11 @@ impl Leading {
             commit = staged.release((command.location(), finish), &mut current, writes);
         }
         let timestamp = current.timestamp;
+        let is_unwritten =
+            || matches!(look_up(&key, &staged.items, &self.overlay, prefetched.applied), Ok(None));
+        let replaced = prefetched.undecodable.filter(|_| is_unwritten());
         let before = current.item.as_ref().map(|item| u64::from(item.size().0));
+        let before = before.or(replaced.as_ref().map(|_| 0));
         let recording =
             command.recording().filter(|_| !planted!(RecordedOnce) || writes.effects.is_empty());
         let recording = recording.filter(|_| !planted!(FinishNotRecorded) || commit.is_none());
@@ -477,6 +482,16 @@ impl Leading {
             }
             staged.totals.count(before, after);
             staged.totals.highest = timestamp;
+            if let Some(entries) = replaced {
+                let local = evaluation.local.as_ref();
+                staged.forget_undecodable(
+                    partition,
+                    command.description(),
+                    &entries,
+                    local,
+                    writes,
+                );
+            }
             if let Some(local) = evaluation.local {
                 stage_local(local, timestamp, staged, writes);
             }

@@ -88,6 +88,7 @@ fn an_item_read_before_the_overlays_memory_is_to_be_read_again() {
         item: None,
         preview: None,
         collection_bytes: 0,
+        undecodable: None,
     };
     let answer = rig.submit(command, stale);
     rig.settle();

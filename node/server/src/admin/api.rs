@@ -63,6 +63,7 @@ pub(super) fn router(
         .route("/v1/tables", get(tables))
         .route("/v1/tables/{name}", get(table).put(declare))
         .route("/v1/tables/{name}/hot-keys", get(hottest_keys))
+        .route("/v1/tables/{name}/mark-checked", post(mark_checked))
         .route("/v1/tables/{name}/release", post(release))
         .route("/v1/tables/{name}/scale", post(scale))
         .route("/v1/commands", post(command))
@@ -139,6 +140,15 @@ async fn declare(
 ) -> Response {
     let order = |table| Order::DeclareTable(name, Box::new(table));
     answer(carry_out(&link, request, TABLE_BYTES, order).await)
+}
+
+async fn mark_checked(
+    State(link): State<NodeLink>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Response {
+    let order = refuse_pages(&request).map(|()| Order::MarkChecked(name));
+    answer(async { have_done(&link, &order?).await }.await)
 }
 
 async fn release(

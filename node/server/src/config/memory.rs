@@ -19,6 +19,8 @@ const WRITE_BUFFER_PART: u64 = 16;
 const LEAST_WRITE_BUFFER: u64 = 32 * MIB;
 /// More would not make writes cheaper, but starts longer.
 const MOST_WRITE_BUFFER: u64 = 256 * MIB;
+/// One part in so many may go to the dictionaries of compressed tables.
+const DICTIONARY_PART: u64 = 12;
 
 /// One part in so many may go to vector indexes.
 const VECTOR_PART: u64 = 4;
@@ -36,6 +38,8 @@ pub struct Memory {
     pub cache_mib: Option<NonZeroU32>,
     /// Mebibytes of the buffer for writes. Default: a sixteenth of the available memory, from 32 to 256.
     pub write_buffer_mib: Option<NonZeroU32>,
+    /// Mebibytes that the dictionaries of compressed tables may take. Default: a twelfth of the available memory.
+    pub dictionaries_mib: Option<NonZeroU32>,
     /// Mebibytes that vector indexes may take. One that does not fit is searched by a scan. Default: a quarter of the available memory.
     pub vectors_mib: Option<NonZeroU32>,
 }
@@ -45,6 +49,7 @@ impl Memory {
     pub const SMALL: Self = Self {
         cache_mib: NonZeroU32::new(64),
         write_buffer_mib: NonZeroU32::new(128),
+        dictionaries_mib: NonZeroU32::new(96),
         vectors_mib: NonZeroU32::new(1024),
     };
 
@@ -64,7 +69,9 @@ impl Memory {
                 share(bytes).clamp(LEAST_WRITE_BUFFER, MOST_WRITE_BUFFER)
             })
         };
+        let dictionaries = || available.map_or(small.dictionaries, |bytes| bytes / DICTIONARY_PART);
         Options {
+            dictionaries: self.dictionaries_mib.map_or_else(dictionaries, bytes),
             cache: self.cache_mib.map_or_else(cache, bytes),
             write_buffer: self.write_buffer_mib.map_or_else(write_buffer, bytes),
             ..small
@@ -137,12 +144,12 @@ mod tests {
         assert_eq!(shares(Some(GIB)), (256, 64));
         assert_eq!(shares(Some(32 * MIB)), (16, 32));
         assert_eq!(shares(None), (64, 128));
+        assert_eq!(Memory::default().of(Some(3 * GIB)).dictionaries, 256 * MIB);
     }
 
     #[test]
     fn what_is_configured_counts_whatever_there_is() {
-        let memory =
-            Memory { vectors_mib: None, cache_mib: NonZeroU32::new(100), write_buffer_mib: None };
+        let memory = Memory { cache_mib: NonZeroU32::new(100), ..Memory::default() };
         let options = memory.of(Some(8 * GIB));
         assert_eq!((options.cache / MIB, options.write_buffer / MIB), (100, 256));
         let (small, default) = (Memory::SMALL.of(Some(8 * GIB)), Options::default());

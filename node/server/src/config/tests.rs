@@ -107,6 +107,7 @@ fn a_good_document_is_read() {
         accepted_regions: ["eu-west-1", "eu-central-1"].map(str::to_owned).to_vec(),
         memory: Memory {
             vectors_mib: None,
+            dictionaries_mib: None,
             cache_mib: NonZeroU32::new(1024),
             write_buffer_mib: NonZeroU32::new(64),
         },

@@ -12,7 +12,7 @@ use stator_model::{NodeId, ReplicaId};
 use stator_replica::{
     ChangeLimits, Core, Forming, GREETED_AT_ONCE, KEEP, LONGEST_ENTRY, REMEMBER, SLEEP_AFTER, Start,
 };
-use stator_store::compressed::CompressedEngine;
+use stator_store::compressed::{CompressedEngine, Sizes};
 use stator_store::{Engine, FjallEngine, MemoryEngine};
 
 use super::Error;
@@ -123,7 +123,7 @@ impl Disk {
             stator_log::Options { segment_bytes, first_segment_bytes, expect, ..defaults };
         let (cache, write_buffer) = (memory.cache >> 20, memory.write_buffer >> 20);
         tracing::info!(cache_mib = cache, write_buffer_mib = write_buffer, "opening the store");
-        let store_path = dir.store_path();
+        let (store_path, sizes) = (dir.store_path(), Sizes::with_cache(memory.dictionaries));
         let (opened, engine) = thread::scope(|scope| {
             let engine = scope.spawn(|| open_store(&store_path, memory));
             let opened = Log::open(log_dir, log_options);
@@ -140,7 +140,7 @@ impl Disk {
             Some(encryption) => encryption.engine(engine),
             None => engine,
         };
-        let engine = Arc::new(CompressedEngine::new(engine));
+        let engine = Arc::new(CompressedEngine::new(engine, sizes));
         Ok(Self { log, recovered, engine, durability, cipher, place, began })
     }
 

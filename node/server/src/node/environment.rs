@@ -50,13 +50,13 @@ impl Environment for Node {
         &*self.engine
     }
 
-    fn readable<T>(
+    fn report_unreadable(
         &self,
         partition: PartitionId,
         what: &'static str,
-        read: stator_store::Result<T>,
-    ) -> Option<T> {
-        threads::readable(partition, what, read)
+        error: &stator_store::Error,
+    ) {
+        threads::report_unreadable(partition, what, error);
     }
 
     fn view<T>(&self, look: impl FnOnce(&Published) -> T) -> T {

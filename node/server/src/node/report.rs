@@ -49,6 +49,7 @@ impl Node {
             throughput: meta.throughput.into(),
             catalog_leader: leader_of(self, PartitionId::CATALOG).map(Id),
             partitions: counts,
+            unchecked_tables: catalog.unchecked_tables().map(|table| table.name.clone()).collect(),
         })
     }
 

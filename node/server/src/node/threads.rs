@@ -136,21 +136,17 @@ pub(super) fn fail_stop(what: &'static str, error: &(dyn Error + 'static)) -> ! 
     std::process::exit(if super::is_damage(error) { stator_admin::EXIT_DAMAGED.into() } else { 1 })
 }
 
-/// What was read of a partition; `None` if it could not be read, which is logged as `what`. Ends the process where going on
-/// would answer from a state that the disk may not have.
-pub(super) fn readable<T>(
+/// Logs that a partition could not be read, as `what`. Ends the process where going on would answer from a state that the disk may
+/// not have.
+pub(super) fn report_unreadable(
     partition: PartitionId,
     what: &'static str,
-    read: stator_store::Result<T>,
-) -> Option<T> {
-    match read {
-        Ok(found) => Some(found),
-        Err(error) if error.is_fatal() => fail_stop(what, &error),
-        Err(error) => {
-            tracing::error!(%partition, error = %describe(&error), "{what}");
-            None
-        }
+    error: &stator_store::Error,
+) {
+    if error.is_fatal() {
+        fail_stop(what, error);
     }
+    tracing::error!(%partition, error = %describe(error), "{what}");
 }
 
 /// An error with its causes, for the log.

@@ -202,7 +202,7 @@ seeds: [{}]
         self.counter(at, "stator_replica_follower_reads_total")
     }
 
-    fn counter(&self, at: usize, name: &str) -> u64 {
+    pub(crate) fn counter(&self, at: usize, name: &str) -> u64 {
         let metrics = self.place(at).metrics.as_ref().expect("runs");
         let text = String::from_utf8(metrics.to_text().expect("encodes")).expect("is text");
         let mut values = text.lines().filter_map(|line| line.strip_prefix(name)?.strip_prefix(' '));

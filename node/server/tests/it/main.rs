@@ -17,3 +17,4 @@ mod replies;
 mod scrub;
 mod stop;
 mod support;
+mod undecodable;

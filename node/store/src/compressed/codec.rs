@@ -2,100 +2,97 @@
 
 use std::cell::RefCell;
 use std::num::NonZeroU32;
-use std::sync::Arc;
 
-use quick_cache::sync::Cache;
 use stator_model::TabletId;
-use zstd::zstd_safe::{self, CCtx, CDict, DCtx, DDict};
+use zstd::zstd_safe::{self, CCtx, CDict, CParameter, DCtx, DDict, ResetDirective, SafeResult};
 
 use super::OWN;
-use crate::keys::KeyKind;
-use crate::{Engine, Error, Result, Value};
+use crate::{StoredItem, Value, keys};
 
 const LEVEL: i32 = 3;
 /// The first byte of a frame.
 const MAGIC: u8 = 0x28;
+/// The byte of a frame, and the bit in it, that says whether it ends with a checksum (RFC 8878).
+const CHECKSUM_FLAG: (usize, u8) = (4, 0b100);
 /// No stored item is larger.
 const LARGEST: usize = 4 << 20;
-/// Dictionaries that are kept ready to compress, at about 500 KB each.
-const ENCODERS: usize = 64;
-/// And to decompress, at about 100 KB each.
-const DECODERS: usize = 256;
 
-/// zstd makes it of a dictionary's content.
+/// The id of a dictionary within its tablet.
 pub(super) type DictionaryId = NonZeroU32;
+
+/// Names one dictionary, for good.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Dictionary {
+    pub(super) tablet: TabletId,
+    pub(super) id: DictionaryId,
+}
+
+impl Dictionary {
+    /// Its key in its tablet.
+    pub(super) fn key(self) -> Vec<u8> {
+        [OWN, &self.id.get().to_be_bytes()].concat()
+    }
+}
 
 thread_local! {
     static COMPRESSOR: RefCell<CCtx<'static>> = RefCell::new(CCtx::create());
     static DECOMPRESSOR: RefCell<DCtx<'static>> = RefCell::new(DCtx::create());
 }
 
-/// Whether the value of this key is an item.
-pub(super) fn is_compressible(key: &[u8]) -> bool {
-    key.first()
-        .is_some_and(|&kind| kind == KeyKind::Item as u8 || kind == KeyKind::LocalIndexEntry as u8)
-}
-
 /// The dictionary of a stored value; `None` if it is plain.
 #[inline]
 pub(super) fn dictionary_of(key: &[u8], stored: &[u8]) -> Option<DictionaryId> {
-    let is_frame = stored.first() == Some(&MAGIC) && is_compressible(key);
+    let is_frame = stored.first() == Some(&MAGIC) && keys::holds_item(key);
     is_frame.then(|| zstd_safe::get_dict_id_from_frame(stored))?
 }
 
-pub(super) fn dictionary_key(id: DictionaryId) -> Vec<u8> {
-    [OWN, &id.get().to_be_bytes()].concat()
-}
+/// A dictionary, prepared to compress.
+pub(super) struct Encoder(CDict<'static>);
 
-/// The dictionaries that were used last, in the forms that zstd works with.
-pub(super) struct Codecs {
-    encoders: Cache<(TabletId, DictionaryId), Arc<CDict<'static>>>,
-    decoders: Cache<(TabletId, DictionaryId), Arc<DDict<'static>>>,
-}
+impl Encoder {
+    pub(super) fn new(dictionary: &[u8]) -> Option<Self> {
+        CDict::try_create(dictionary, LEVEL).map(Self)
+    }
 
-impl Codecs {
-    pub(super) fn new() -> Self {
-        Self { encoders: Cache::new(ENCODERS), decoders: Cache::new(DECODERS) }
+    pub(super) fn bytes(&self) -> usize {
+        self.0.sizeof()
     }
 
     /// `None` unless that saves a sixteenth.
-    pub(super) fn compress(
-        &self,
-        store: &dyn Engine,
-        (tablet, id): (TabletId, DictionaryId),
-        plain: &[u8],
-    ) -> Option<Value> {
-        let load = || CDict::try_create(&store.get(tablet, &dictionary_key(id)).ok()??, LEVEL);
-        let encoder = self
-            .encoders
-            .get_or_insert_with(&(tablet, id), || load().map(Arc::new).ok_or(()))
-            .ok()?;
+    pub(super) fn compress(&self, plain: &[u8]) -> Option<Value> {
         let mut frame = Vec::with_capacity(zstd_safe::compress_bound(plain.len()));
-        COMPRESSOR
-            .with_borrow_mut(|it| it.compress_using_cdict(&mut frame, plain, &encoder))
-            .ok()?;
+        let compress = |context: &mut CCtx<'static>| -> SafeResult {
+            context.reset(ResetDirective::SessionOnly)?;
+            context.set_parameter(CParameter::ChecksumFlag(true))?;
+            context.ref_cdict(&self.0)?;
+            context.compress2(&mut frame, plain)
+        };
+        COMPRESSOR.with_borrow_mut(compress).ok()?;
         (frame.len() < plain.len() / 16 * 15 && plain.len() <= LARGEST).then(|| frame.into())
     }
+}
 
-    /// The plain form of a stored value. `read` gets the value of another key in the tablet.
-    pub(super) fn decompress(
-        &self,
-        tablet: TabletId,
-        (key, stored): (&[u8], Value),
-        read: impl FnOnce(&[u8]) -> Result<Option<Value>>,
-    ) -> Result<Value> {
-        let Some(id) = dictionary_of(key, &stored) else { return Ok(stored) };
-        let malformed = || Error::Compressed { tablet };
-        let decoder = self.decoders.get_or_insert_with(&(tablet, id), || {
-            let dictionary = read(&dictionary_key(id))?;
-            dictionary.and_then(|it| DDict::try_create(&it)).map(Arc::new).ok_or_else(malformed)
-        })?;
-        let size = zstd_safe::get_frame_content_size(&stored).ok().flatten();
-        let size = size.and_then(|it| usize::try_from(it).ok()).filter(|it| *it <= LARGEST);
-        let mut plain = Vec::with_capacity(size.ok_or_else(malformed)?);
+/// A dictionary, prepared to decompress.
+pub(super) struct Decoder(DDict<'static>);
+
+impl Decoder {
+    pub(super) fn new(dictionary: &[u8]) -> Option<Self> {
+        DDict::try_create(dictionary).map(Self)
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.0.sizeof()
+    }
+
+    /// `None` if the result does not fit the checksum. Without a checksum, it must at least be an item.
+    pub(super) fn decompress(&self, frame: &[u8]) -> Option<Value> {
+        let size = usize::try_from(zstd_safe::get_frame_content_size(frame).ok()??).ok();
+        let mut plain = Vec::with_capacity(size.filter(|size| *size <= LARGEST)?);
         DECOMPRESSOR
-            .with_borrow_mut(|it| it.decompress_using_ddict(&mut plain, &stored, &decoder))
-            .map_err(|_| malformed())?;
-        Ok(plain.into())
+            .with_borrow_mut(|context| context.decompress_using_ddict(&mut plain, frame, &self.0))
+            .ok()?;
+        let plain = Value::from(plain);
+        let has_checksum = frame.get(CHECKSUM_FLAG.0)? & CHECKSUM_FLAG.1 != 0;
+        (has_checksum || StoredItem::parse(plain.clone()).is_ok()).then_some(plain)
     }
 }

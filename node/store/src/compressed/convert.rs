@@ -1,32 +1,25 @@
 //! The steps by which a tablet changes its class. Each is one batch, with the state after it.
 
-use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::PoisonError;
 
 use bytes::Bytes;
 use stator_model::{TableClass, TabletId};
-use zstd::zstd_safe::get_dict_id_from_dict;
 
-use super::codec::{dictionary_key, dictionary_of, is_compressible};
-use super::state::{Phase, State};
-use super::{CompressedEngine, OWN};
-use crate::{Batch, Conversion, ReadView, Result, Value, keys};
+use super::codec::{Decoder, Dictionary, DictionaryId, dictionary_of};
+use super::state::{self, Phase, State};
+use super::{CompressedEngine, OWN, train};
+use crate::{Batch, Conversion, Error, ReadView, Result, Value, keys};
 
-/// Fewer bytes of items say too little about those to come.
-const LEAST_BYTES: usize = 1 << 20;
-/// The samples for a dictionary are spread over so many bytes.
-const SAMPLED_BYTES: usize = 64 << 20;
-/// They have up to so many together.
-const SAMPLES_BYTES: usize = 4 << 20;
-/// And up to so many each: a longer value is its own dictionary.
-const SAMPLE_BYTES: usize = 16 << 10;
-const DICTIONARY_BYTES: usize = 64 << 10;
-/// Values of one step, and about their bytes. Other commits wait while these are written.
-const STEP: (u64, usize) = (256, 256 << 10);
+/// Bytes of one step, about. Other commits wait while these are written.
+const STEP_BYTES: usize = 256 << 10;
 
-/// By key, the value that was read and the one that is to take its place.
-type Rewrites = BTreeMap<Bytes, (Value, Value)>;
+/// A value in another form.
+struct Rewrite {
+    key: Bytes,
+    old: Value,
+    new: Value,
+}
 
 pub(super) struct Step<'a> {
     pub(super) engine: &'a CompressedEngine,
@@ -53,7 +46,7 @@ impl Step<'_> {
             (Phase::Expanding(_), true) => Phase::Compressing(Bytes::new()),
             (_, false) => Phase::Expanding(Bytes::new()),
         };
-        self.commit(Batch::new(), &Rewrites::new(), Some(State { phase, ..state }), 0)
+        self.commit(Batch::new(), &[], Some(State { phase, ..state }), 0)
     }
 
     fn items<'v>(
@@ -63,83 +56,74 @@ impl Step<'_> {
     ) -> impl Iterator<Item = Result<(Bytes, Value)>> + use<'v> {
         let entries =
             view.scan(self.tablet, Bound::Included(from), Bound::Excluded(&keys::entries_end()));
-        entries.filter(|entry| entry.as_ref().map_or(true, |(key, _)| is_compressible(key)))
+        entries.filter(|entry| entry.as_ref().map_or(true, |(key, _)| keys::holds_item(key)))
     }
 
     fn train(&self) -> Result<Conversion> {
-        // It fails for a few large items, until there are more.
-        let trained =
-            self.samples()?.and_then(|it| zstd::dict::from_samples(&it, DICTIONARY_BYTES).ok());
-        let Some((dictionary, bytes)) =
-            trained.and_then(|it| Some((get_dict_id_from_dict(&it)?, it)))
-        else {
+        let (view, tablet) = (self.engine.inner.snapshot()?, self.tablet);
+        let id = state::next_id(&*view, tablet)?;
+        let Some(bytes) = train::dictionary(self.items(&*view, &[]), id, self.engine.sizes)? else {
             return Ok(Conversion::Done);
         };
         let (mut batch, phase) = (Batch::new(), Phase::Compressing(Bytes::new()));
-        batch.put(self.tablet, &dictionary_key(dictionary), bytes);
-        self.commit(batch, &Rewrites::new(), Some(State { dictionary, phase }), 0)
-    }
-
-    fn samples(&self) -> Result<Option<Vec<Vec<u8>>>> {
-        let view = self.engine.inner.snapshot()?;
-        let (mut samples, mut apart, mut read, mut kept) = (Vec::<Vec<u8>>::new(), 1, 0, 0);
-        for (count, entry) in self.items(&*view, &[]).enumerate() {
-            let (_, value) = entry?;
-            if count % apart == 0 {
-                samples.push(value.get(..SAMPLE_BYTES).unwrap_or(&value).to_vec());
-                kept += value.len().min(SAMPLE_BYTES);
-            }
-            if kept > SAMPLES_BYTES {
-                samples = samples.into_iter().step_by(2).collect();
-                (apart, kept) = (2 * apart, samples.iter().map(Vec::len).sum());
-            }
-            read += value.len();
-            if read >= SAMPLED_BYTES {
-                break;
-            }
-        }
-        Ok((read >= LEAST_BYTES).then_some(samples))
+        state::spend_id(&mut batch, tablet, id);
+        batch.put(tablet, &Dictionary { tablet, id }.key(), bytes);
+        self.commit(batch, &[], Some(State { dictionary: id, phase }), 0)
     }
 
     /// Gives the values from a key on the form of new ones.
     fn pass(&self, state: &State, from: &[u8]) -> Result<Conversion> {
-        let (CompressedEngine { inner, codecs, .. }, tablet) = (self.engine, self.tablet);
-        let (view, wanted) = (inner.snapshot()?, state.for_new_values());
-        let (mut rewrites, mut count, mut bytes, mut next) = (Rewrites::new(), 0, 0, None);
+        let (CompressedEngine { inner, cache, sizes, .. }, tablet) = (self.engine, self.tablet);
+        let (view, compresses) = (inner.snapshot()?, state.for_new_values().is_some());
+        let (dictionary, read) =
+            (Dictionary { tablet, id: state.dictionary }, |key: &[u8]| view.get(tablet, key));
+        let encoder = compresses.then(|| cache.encoder(dictionary, read)).flatten();
+        let (mut rewrites, mut count, mut bytes, mut next) = (Vec::new(), 0, 0, None);
         for entry in self.items(&*view, from) {
-            let (key, stored) = entry?;
-            if count >= STEP.0 || bytes >= STEP.1 {
+            let (key, old) = entry?;
+            if count >= sizes.step || bytes >= STEP_BYTES {
                 next = Some(key);
                 break;
             }
-            let new = match (dictionary_of(&key, &stored), wanted) {
-                (None, Some(id)) => codecs.compress(&**inner, (tablet, id), &stored),
-                (Some(_), None) => Some(codecs.decompress(
-                    tablet,
-                    (&key, stored.clone()),
-                    |key| view.get(tablet, key),
-                )?),
-                (None, None) | (Some(_), Some(_)) => None,
+            let new = match (dictionary_of(&key, &old), compresses) {
+                (None, true) => encoder.as_ref().and_then(|encoder| encoder.compress(&old)),
+                (Some(_), false) => Some(cache.plain(tablet, &key, old.clone(), read)?),
+                (None, false) | (Some(_), true) => None,
             };
             count += 1;
-            bytes += stored.len() + new.as_ref().map_or(0, |it| it.len());
-            rewrites.extend(new.map(|new| (key, (stored, new))));
+            bytes += old.len() + new.as_ref().map_or(0, |new| new.len());
+            rewrites.extend(new.map(|new| Rewrite { key, old, new }));
         }
-        let phase = match wanted {
-            Some(_) => Some(next.map_or(Phase::Compacting, Phase::Compressing)),
-            None => next.map(Phase::Expanding),
+        let phase = match compresses {
+            true => Some(next.map_or(Phase::Compacting, Phase::Compressing)),
+            false => next.map(Phase::Expanding),
         };
         let mut batch = Batch::new();
-        if phase.is_none() {
-            batch.delete(tablet, &dictionary_key(state.dictionary));
+        if compresses {
+            self.check(&*view, state.dictionary, &rewrites)?;
+        } else if phase.is_none() {
+            batch.delete(tablet, &dictionary.key());
+            cache.forget(|cached| *cached == dictionary);
         }
         self.commit(batch, &rewrites, phase.map(|phase| State { phase, ..*state }), count)
+    }
+
+    /// Fails unless each frame gives its plain value with the dictionary as it is stored, and not as it is cached.
+    fn check(&self, view: &dyn ReadView, id: DictionaryId, rewrites: &[Rewrite]) -> Result<()> {
+        let tablet = self.tablet;
+        let stored = view.get(tablet, &Dictionary { tablet, id }.key())?;
+        let decoder = stored.and_then(|bytes| Decoder::new(&bytes));
+        let is_wrong = |Rewrite { old, new, .. }: &&Rewrite| {
+            decoder.as_ref().and_then(|decoder| decoder.decompress(new)).as_ref() != Some(old)
+        };
+        let wrong = rewrites.iter().find(is_wrong);
+        wrong.map_or(Ok(()), |rewrite| Err(Error::undecodable(tablet, &rewrite.key)))
     }
 
     fn commit(
         &self,
         mut batch: Batch,
-        rewrites: &Rewrites,
+        rewrites: &[Rewrite],
         state: Option<State>,
         passed: u64,
     ) -> Result<Conversion> {
@@ -148,15 +132,12 @@ impl Step<'_> {
         if !is_live() || engine.inner.pressure(tablet.keyspace).should_skip() {
             return Ok(Conversion::Later);
         }
-        if let Some((first, last)) = rewrites.keys().next().zip(rewrites.keys().next_back()) {
-            for entry in
-                engine.inner.snapshot()?.scan(tablet, Bound::Included(first), Bound::Included(last))
-            {
-                let (key, stored) = entry?;
-                // IMPORTANT: unless it was written or deleted since it was read.
-                if let Some((_, new)) = rewrites.get(&key).filter(|(old, _)| *old == stored) {
-                    batch.put(tablet, &key, new.clone());
-                }
+        // Key by key: a scan would walk over all deleted items between them, while all commits wait.
+        let view = engine.inner.snapshot()?;
+        for Rewrite { key, old, new } in rewrites {
+            // IMPORTANT: unless it was written or deleted since it was read.
+            if view.get(tablet, key)?.as_ref() == Some(old) {
+                batch.put(tablet, key, new.clone());
             }
         }
         match &state {

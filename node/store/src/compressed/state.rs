@@ -11,9 +11,11 @@ use stator_model::binary::{Malformed, Problem, Reader};
 
 use super::OWN;
 use super::codec::DictionaryId;
-use crate::{Engine, Result};
+use crate::{Batch, Engine, ReadView, Result};
 
 const VERSION: u8 = 1;
+/// The key of the id of a tablet's last dictionary: `version 1 │ id, 4 bytes, big endian`.
+const LAST_ID: &[u8] = &[255, 0, 0, 0, 0];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct State {
@@ -69,6 +71,21 @@ impl State {
         };
         Ok(Self { dictionary, phase })
     }
+}
+
+/// An id that no dictionary of the tablet has had.
+pub(super) fn next_id(view: &dyn ReadView, tablet: TabletId) -> Result<DictionaryId> {
+    let Some(value) = view.get(tablet, LAST_ID)? else { return Ok(DictionaryId::MIN) };
+    let mut reader = Reader::new("id of a dictionary", &value);
+    match reader.byte()? {
+        VERSION => Ok(DictionaryId::MIN.saturating_add(u32::from_be_bytes(reader.array()?))),
+        version => Err(reader.malformed_at(0, Problem::Version(version)).into()),
+    }
+}
+
+/// IMPORTANT: in the batch that stores the dictionary.
+pub(super) fn spend_id(batch: &mut Batch, tablet: TabletId, id: DictionaryId) {
+    batch.put(tablet, LAST_ID, [&[VERSION][..], &id.get().to_be_bytes()].concat());
 }
 
 #[cfg(test)]

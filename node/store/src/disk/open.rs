@@ -47,13 +47,15 @@ pub struct Options {
     pub write_buffer: u64,
     /// Bytes of the caches of blocks and of values together.
     pub cache: u64,
+    /// Bytes of the dictionaries that are kept ready: see [`crate::compressed`].
+    pub dictionaries: u64,
     /// Threads that flush and compact: 4 by default, on any number of cores. The first of several only flushes.
     pub workers: NonZeroUsize,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { write_buffer: 128 * MIB, cache: 64 * MIB, workers: WORKERS }
+        Self { write_buffer: 128 * MIB, cache: 64 * MIB, dictionaries: 96 * MIB, workers: WORKERS }
     }
 }
 

@@ -230,7 +230,12 @@ fn memtables_of_all_keyspaces_have_one_bound() {
     drop(engine);
     // The keyspaces' shares stay those that the store was made with; the bound is the one given now.
     let bound = 24 << 10;
-    let options = Options { write_buffer: bound, workers: NonZeroUsize::MIN, cache: MIB };
+    let options = Options {
+        write_buffer: bound,
+        workers: NonZeroUsize::MIN,
+        cache: MIB,
+        ..Options::default()
+    };
     let engine = FjallEngine::open(dir.path(), options).unwrap();
     let mut persister = engine.persister();
     let mut waited = false;

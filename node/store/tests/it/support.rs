@@ -24,7 +24,12 @@ pub(crate) fn tablet(keyspace: u8, counter: u32) -> TabletId {
 
 /// Memtables so small that a few kilobytes are flushed, and one worker.
 pub(crate) fn tiny() -> Options {
-    Options { write_buffer: 64 << 10, cache: 1 << 20, workers: NonZeroUsize::MIN }
+    Options {
+        write_buffer: 64 << 10,
+        cache: 1 << 20,
+        workers: NonZeroUsize::MIN,
+        ..Options::default()
+    }
 }
 
 /// A store in a directory of its own.

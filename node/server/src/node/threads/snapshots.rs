@@ -15,7 +15,7 @@ use stator_store::Engine;
 use tokio::sync::mpsc;
 
 use super::pace::Pace;
-use super::{Picture, describe, fail_stop, readable};
+use super::{Picture, describe, fail_stop, report_unreadable};
 use crate::clock;
 use crate::node::Space;
 use crate::node::encryption::Encryption;
@@ -53,7 +53,8 @@ pub(super) fn send(
             wait(pace.take(piece.len(), clock::running()));
             put(peers, node, &piece)
         });
-        let sent = readable(partition, "a snapshot cannot be read", sent);
+        let report = |error: &_| report_unreadable(partition, "a snapshot cannot be read", error);
+        let sent = sent.inspect_err(report).ok();
         if let Some(whole) = sent {
             let millis = clock::millis_since(began);
             tracing::info!(%partition, to = %node, whole, pieces, bytes, millis, "snapshot sent");
