@@ -15,6 +15,7 @@ pub mod disk;
 #[cfg(target_os = "linux")]
 pub mod effort;
 pub mod encryption;
+pub mod features;
 pub mod majority;
 pub mod network;
 pub mod oracle;
@@ -23,6 +24,7 @@ pub mod partitions;
 pub mod power_loss;
 pub mod provider;
 pub mod random;
+pub mod read_paths;
 pub mod regions;
 pub mod run;
 pub mod scripted;

@@ -3,7 +3,8 @@
 
 pub(crate) mod admin;
 mod archive;
-mod content;
+pub(crate) mod content;
+mod features;
 mod pack;
 
 use std::path::{Path, PathBuf};

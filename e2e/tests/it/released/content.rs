@@ -178,7 +178,7 @@ async fn scan(client: &Client, table: &str) -> Vec<Item> {
 
 /// In seconds since 1970.
 #[expect(clippy::disallowed_methods, reason = "the server's time is that of the world")]
-fn an_hour_ago() -> u64 {
+pub(crate) fn an_hour_ago() -> u64 {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).expect("it is after 1970");
     now.as_secs() - 3600
 }

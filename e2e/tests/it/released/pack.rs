@@ -7,7 +7,7 @@ use stator_e2e::client::client;
 use stator_e2e::cluster::Cluster;
 use stator_e2e::site::Site;
 
-use super::{NODES, admin, archive, content, folder};
+use super::{NODES, admin, archive, content, features, folder};
 
 fn tar(arguments: &[&str], archive: &Path, data: &Path) {
     let mut tar = Command::new("tar");
@@ -46,6 +46,7 @@ async fn a_release_is_packed() {
     pack(&site.data(), &folder.join("node.tar.gz"));
 
     archive::pack_into(&folder).await;
+    features::pack_into(&folder).await;
 
     let mut cluster = Cluster::start_configured(NODES, "").await;
     let clients = cluster.clients();

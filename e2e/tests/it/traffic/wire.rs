@@ -5,8 +5,12 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use serde_json::Value;
+use stator_e2e::client::ACCESS_KEY;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
+
+use crate::raw;
 
 /// No request may take longer.
 const LIMIT: Duration = Duration::from_secs(30);
@@ -19,6 +23,11 @@ pub(crate) struct Answer {
 }
 
 impl Answer {
+    /// Its body.
+    pub(crate) fn json(&self) -> Value {
+        serde_json::from_str(&self.body).expect("answers are JSON")
+    }
+
     /// Whether it is an error of this name.
     pub(crate) fn is_error(&self, name: &str) -> bool {
         self.status != 200 && self.body.contains(&format!("#{name}\""))
@@ -46,14 +55,7 @@ impl Connection {
     }
 
     async fn exchange(&mut self, operation: &str, body: &str) -> io::Result<Answer> {
-        let head = format!(
-            "POST / HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-amz-json-1.0\r\n\
-             X-Amz-Target: DynamoDB_20120810.{operation}\r\nX-Amz-Date: 20261121T000000Z\r\n\
-             Authorization: AWS4-HMAC-SHA256 Credential=k/20261121/us-east-1/dynamodb/aws4_request, \
-             SignedHeaders=host, Signature=s\r\nContent-Length: {}\r\n\r\n",
-            body.len()
-        );
-        let request = [head.as_bytes(), body.as_bytes()].concat();
+        let request = raw::request(ACCESS_KEY.0, operation, body);
         self.stream.get_mut().write_all(&request).await?;
         let line = self.line().await?;
         let status = line.split(' ').nth(1).and_then(|code| code.parse().ok());
