@@ -1,4 +1,7 @@
 //! Data keys: which tablet has which, and which root key wraps it.
+//!
+//! Only this process writes the folder, and each change goes to the keys in memory under the same lock. Ids of tables and tablets are
+//! never used again, and a sealed value names its key.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -233,6 +236,9 @@ fn store(
 fn load(folder: &Folder, roots: &Roots, table: Option<TableId>) -> Result<Owned, Error> {
     let name = file(table);
     let Stored { root, sealed } = folder.read(&name)?.ok_or_else(|| folder.damaged(&name))?;
+    if !roots.is_known(folder, &root)? {
+        return Err(folder.damaged(&name));
+    }
     let wrapping = roots.load(folder, &root)?.ok_or_else(|| folder.damaged(&roots::file(&root)))?;
     let key = wrapping.open(name.as_bytes(), &sealed).and_then(|plain| {
         let (id, secret) = plain.split_first_chunk()?;

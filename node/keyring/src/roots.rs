@@ -37,7 +37,7 @@ pub struct Refreshed {
 pub(crate) struct Roots {
     /// By their names. The first is for all that names no other.
     services: Vec<(String, Service)>,
-    /// Those that have been unwrapped or made.
+    /// Those that have been unwrapped or made. A root key never changes: a new key of its service only wraps it anew.
     open: Mutex<BTreeMap<String, Arc<Key>>>,
 }
 
@@ -55,6 +55,11 @@ impl Roots {
         self.lock().get(name).cloned()
     }
 
+    /// Whether a service or a file has this name. Any other comes from a damaged file.
+    pub(crate) fn is_known(&self, folder: &Folder, name: &str) -> Result<bool, Error> {
+        Ok(self.service(name).is_ok() || folder.list(PREFIX)?.iter().any(|known| known == name))
+    }
+
     /// The root key that is on disk; `None` if there is none.
     pub(crate) fn load(&self, folder: &Folder, name: &str) -> Result<Option<Arc<Key>>, Error> {
         if let Some(root) = self.get(name) {
@@ -65,7 +70,11 @@ impl Roots {
         let secret = service.unwrap(&wrapped).or_else(|why| {
             earlier(folder, name).iter().find_map(|it| service.unwrap(it).ok()).ok_or(why)
         });
-        let root = Arc::new(Key::new([0; 4], secret.map_err(failed(name))?));
+        let path = folder.path().join(file(name));
+        let secret = secret.map_err(|why| {
+            failed(name)(format!("{why}; if the key is as it was, restore {}", path.display()))
+        });
+        let root = Arc::new(Key::new([0; 4], secret?));
         self.lock().insert(name.to_owned(), Arc::clone(&root));
         Ok(Some(root))
     }
