@@ -1,4 +1,7 @@
 //! One caller, and what is kept for it between requests: its signing key, and its rules for each table.
+//!
+//! Its secret and its own policies never change: a changed key or role makes another caller. Rules count only for the very description of
+//! the table that they were made of.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -302,4 +305,24 @@ impl fmt::Debug for Caller {
 
 pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use stator_catalog::{AccessKeyId, Secret};
+
+    use super::*;
+
+    #[test]
+    fn a_signing_key_is_kept_only_for_its_scope() {
+        let id = AccessKeyId::new("shop-application").unwrap();
+        let key = AccessKey::new(id, Secret::new("the-secret-of-the-shop").unwrap());
+        let caller = Caller::of_key("111122223333", Arc::new(key), UnixMillis(0));
+        let of = |day: &str| {
+            caller.signing_key(&format!("{day}/us-east-1/dynamodb/aws4_request")).unwrap()
+        };
+        let first = of("20260101");
+        assert!(Arc::ptr_eq(&first, &of("20260101")));
+        assert!(!Arc::ptr_eq(&first, &of("20260102")));
+    }
 }

@@ -56,9 +56,11 @@ pub struct Archive {
     drawn: AtomicU64,
     pub(crate) sizes: Sizes,
     pub(crate) scratch: Scratch,
-    /// Data keys that are known to be in the bucket, by the names of their objects.
+    /// Data keys that are known to be in the bucket, by the names of their objects. A name is random, and never stands for another key.
+    /// The bucket may lose one: see [`Self::keep_key`].
     keys: Mutex<BTreeMap<String, [u8; 32]>>,
-    /// Objects and shares that were found damaged or missing, by their identities. Plans do without them.
+    /// Objects and shares that were found damaged or missing, by their identities. Plans do without them, until one fails for that or a
+    /// check begins: see [`Self::forgive`].
     unreadable: Arc<Mutex<BTreeMap<String, Error>>>,
     /// Whether plans make sure that the parts of a base can be read, and not only that they are listed.
     pub(crate) opens_parts: bool,
@@ -484,8 +486,10 @@ impl Archive {
     /// Gives the objects of a table another try: they may have been repaired.
     pub(crate) fn forgive(&self, table: &ArchivedTable) {
         let (folder, share) = (names::table(table), names::share("", table.id));
-        lock(&self.unreadable)
-            .retain(|name, _| !name.starts_with(&folder) && !name.ends_with(&share));
+        let mut unreadable = lock(&self.unreadable);
+        // A plan since then has cached the damaged bytes again.
+        lock(&self.cache).retain(|pack| !unreadable.contains_key(&names::share(pack, table.id)));
+        unreadable.retain(|name, _| !name.starts_with(&folder) && !name.ends_with(&share));
     }
 }
 

@@ -153,7 +153,11 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 #[cfg(test)]
 mod tests {
+    use stator_model::TabletId;
+    use stator_store::PartitionState;
+
     use super::*;
+    use crate::ReplicaHandle;
 
     fn add(watches: &Watches, hash: usize, subscriber: &Arc<Subscriber>, second: u64) -> bool {
         watches.add((KeyHash(hash as u64), subscriber), Duration::from_secs(second), || true)
@@ -187,5 +191,16 @@ mod tests {
         assert_eq!(ended(&subscriber), Poll::Ready(None));
         watches.drop_older(Duration::ZERO);
         assert_eq!(subscriber.count.load(Ordering::Relaxed), 0);
+    }
+
+    #[test]
+    fn watches_end_with_their_table_although_its_streams_stay() {
+        let (partition, tablet) = (PartitionId::new(2), TabletId { keyspace: 0, prefix: 1 << 32 });
+        let handle = ReplicaHandle::new(partition, tablet, &PartitionState::blank());
+        let subscriber = Arc::new(Subscriber::new(1, Arc::default()));
+        assert!(add(handle.watches(), 7, &subscriber, 0));
+        handle.keep_only_streams();
+        let doubted = Ended { changed: Vec::new(), doubted: vec![partition] };
+        assert_eq!(ended(&subscriber), Poll::Ready(Some(doubted)));
     }
 }

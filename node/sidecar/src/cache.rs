@@ -4,6 +4,9 @@
 //! Fresh ──its watch ends without a change──► Doubtful ──┐
 //!   └────────────its lifetime ends─────────► Expired ◄──┘      a change, or the greatest age, ends each of them
 //! ```
+//!
+//! A request names its table, and that name may pass to another table. Deleting a table ends its watches, an answer without a watch
+//! expires within moments, and a map with other hashes ends all answers.
 
 use std::hash::{BuildHasherDefault, Hasher};
 use std::sync::Arc;

@@ -209,6 +209,16 @@ impl State {
         Some(served)
     }
 
+    /// Changes the map. If keys may get other hashes, all answers end: a write would not find those that it concerns.
+    fn change_map<T>(&mut self, now: Duration, change: impl FnOnce(&mut Map) -> T) -> T {
+        let generation = self.map.generation();
+        let outcome = change(&mut self.map);
+        if self.map.generation() != generation {
+            self.forget_all(now);
+        }
+        outcome
+    }
+
     /// No answer counts any more, not even one that is on its way.
     fn forget_all(&mut self, now: Duration) {
         self.changes.note_all(now);

@@ -2,6 +2,8 @@
 //!
 //! An old map costs a hop, never an answer: a node that does not lead forwards the request, and names the leader. No request waits for
 //! a map. One is fetched when an answer names a partition that it lacks, and every five minutes of use.
+//!
+//! Maps go by the names of tables. One that is made again has other partitions, so its first answer has the map fetched.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,7 +21,7 @@ use crate::send::LIMIT;
 /// A map that is in use is fetched again after so long.
 const KEPT: Duration = Duration::from_secs(300);
 /// Maps of more tables are all forgotten.
-const TABLES: usize = 1_000;
+pub(crate) const TABLES: usize = 1_000;
 /// What nodes allow unless they are set otherwise.
 const STALENESS: Duration = Duration::from_secs(1);
 /// Older nodes may pass over a transaction until its partitions have finished it. That takes milliseconds, or seconds if nodes fail.
@@ -31,7 +33,7 @@ pub(crate) struct Map {
     tables: BTreeMap<String, Slot>,
     staleness: Option<Duration>,
     staleness_covers_transactions: bool,
-    /// Rises whenever a key gets another hash than it had.
+    /// Rises whenever a key may get another hash than it had.
     generation: u64,
 }
 

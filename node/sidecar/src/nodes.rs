@@ -86,7 +86,7 @@ impl Nodes {
         Self { all: BTreeMap::new(), endpoint: Reach::Up, zone, turn: turn.into() }
     }
 
-    /// These are all that there are.
+    /// These are all that there are. One with another cluster, address or zone than before is a new one, and is probed first.
     pub(crate) fn set(&mut self, routes: &Routes) {
         let mut before = std::mem::take(&mut self.all);
         for route in &routes.nodes {
@@ -220,5 +220,17 @@ mod tests {
             assert!(!nodes.probed(&Endpoint, is_up, now));
         }
         assert_eq!(choose(&mut nodes, Duration::from_secs(3)).0, Some(Endpoint));
+    }
+
+    #[test]
+    fn a_node_with_the_same_id_in_another_cluster_is_probed_first() {
+        let mut nodes = Nodes::new(None, 0);
+        let mut choose = |cluster: &str| {
+            nodes.set(&Routes { cluster: cluster.to_owned(), ..routes("") });
+            let (chosen, probes) = nodes.choose(Preferred::Leader(&[1]), |_| false, NOW);
+            probes.iter().for_each(|node| _ = nodes.probed(node, true, NOW));
+            (chosen == Some(Endpoint), probes.len())
+        };
+        assert_eq!([choose("c"), choose("c"), choose("d")], [(true, 1), (false, 0), (true, 1)]);
     }
 }

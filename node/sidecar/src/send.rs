@@ -154,11 +154,7 @@ impl<E: Environment> Sidecar<E> {
         let pause = if matches!(routes, Some(None)) { REFUSED_PAUSE } else { FETCH_PAUSE };
         let (mut state, now, routes) = (self.lock(), environment.now(), routes.flatten());
         routes.iter().for_each(|routes| state.nodes.set(routes));
-        let generation = state.map.generation();
-        state.map.set(&table, routes, now, with_jitter(environment, pause));
-        if state.map.generation() != generation {
-            state.forget_all(now);
-        }
+        state.change_map(now, |map| map.set(&table, routes, now, with_jitter(environment, pause)));
     }
 
     async fn probe(self: Arc<Self>, to: Destination) {
@@ -281,7 +277,8 @@ impl<'a, E: Environment> Sending<'a, E> {
         if answer.rejects_credentials() {
             state.forget_all(now);
         }
-        let due = answer.hints.leader.map(|leader| state.map.learn(&footprint.parts, leader, now));
+        let learn = |leader| state.change_map(now, |map| map.learn(&footprint.parts, leader, now));
+        let due = answer.hints.leader.map(learn);
         drop(state);
         for table in due.into_iter().flatten() {
             let from = (to.clone(), call.region.clone());
@@ -322,11 +319,15 @@ mod tests {
     use std::task::{Context, Poll, Waker};
 
     use bytes::Bytes;
+    use futures_util::FutureExt as _;
     use futures_util::stream::BoxStream;
-    use stator_protocol::sidecar::SubscriberId;
+    use stator_model::{NodeId, PartitionId};
+    use stator_protocol::sidecar::{Leader, SubscriberId};
 
     use super::*;
     use crate::Settings;
+    use crate::map::TABLES;
+    use crate::map::tests::routes;
 
     /// Each attempt to connect takes its time, and fails.
     struct Unreachable {
@@ -390,5 +391,73 @@ mod tests {
             };
             assert_eq!(status, 503, "when connecting takes {connecting:?}");
         }
+    }
+
+    /// Answers each request at once, with routes that have this secret, and names a leader.
+    struct Answering(Mutex<[u8; 16]>);
+
+    impl Environment for Answering {
+        fn now(&self) -> Duration {
+            Duration::ZERO
+        }
+
+        fn random(&self) -> u128 {
+            7
+        }
+
+        fn sleep(&self, _: Duration) -> impl Future<Output = ()> + Send {
+            pending()
+        }
+
+        fn spawn(&self, _: impl Future<Output = ()> + Send + 'static) {}
+
+        async fn probe(&self, _: &Destination) -> bool {
+            true
+        }
+
+        async fn send(&self, _: &Destination, _: &Call, _: Mode) -> Result<Answer, Failure> {
+            let hash_secret = *self.0.lock().unwrap();
+            let body = serde_json::to_vec(&Routes { hash_secret, ..routes("") }).unwrap();
+            let mut answer = Answer::new(200, body.into());
+            answer.hints.leader =
+                Some(Leader { partition: PartitionId::new(2), node: NodeId::new(1) });
+            Ok(answer)
+        }
+
+        async fn watch(
+            &self,
+            _: &Destination,
+            _: SubscriberId,
+            _: &str,
+        ) -> Option<BoxStream<'static, Bytes>> {
+            None
+        }
+
+        fn note(&self, _: Noted) {}
+    }
+
+    #[test]
+    fn all_answers_end_when_a_table_has_other_hashes_or_the_maps_are_forgotten() {
+        let settings = Settings { cache_bytes: 1 << 20, max_age: LIMIT, zone: None };
+        let sidecar = Sidecar::new(Answering(Mutex::default()), settings);
+        let all_ended = || sidecar.lock().changes.last(&[]);
+        let [first, same, other] = [1_u8, 1, 2].map(|secret| {
+            *sidecar.environment.0.lock().unwrap() = [secret; 16];
+            let from = (Destination::Endpoint, "us-east-1".to_owned());
+            Arc::clone(&sidecar).fetch_map("notes".to_owned(), from).now_or_never().unwrap();
+            all_ended()
+        });
+        assert!(first == same && same < other);
+        for table in 0..TABLES {
+            assert_eq!(all_ended(), other);
+            let call = Call {
+                target: "DynamoDB_20120810.GetItem".to_owned(),
+                region: "us-east-1".to_owned(),
+                headers: Vec::new(),
+                body: format!(r#"{{"TableName":"table-{table}","ConsistentRead":true}}"#).into(),
+            };
+            sidecar.answer(call).now_or_never().unwrap();
+        }
+        assert!(all_ended() > other);
     }
 }

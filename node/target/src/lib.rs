@@ -24,7 +24,8 @@ const KEPT: usize = 256;
 /// How long it may take to connect.
 const CONNECT_TIME: Duration = Duration::from_secs(4);
 
-/// The clients of one node, with their connections.
+/// The clients of one node, with their connections. Each is found by all of its target, secrets included, so a target that changes gets
+/// a new one. The authorities of the system are read when a client connects for the first time.
 #[derive(Default)]
 pub struct Clients(Mutex<Vec<(Arc<Target>, Arc<Client>)>>);
 
@@ -96,4 +97,31 @@ fn cause(error: &(dyn std::error::Error + 'static)) -> String {
         .last()
         .map(ToString::to_string)
         .unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use stator_admin::api::trigger::Sasl;
+    use stator_trigger::Kafka;
+
+    use super::*;
+
+    #[test]
+    fn a_target_with_another_secret_gets_another_client() {
+        let clients = Clients::default();
+        let client = |password: &str| {
+            let (brokers, topic) = (Vec::new(), "orders".to_owned());
+            let mut kafka = Kafka { brokers, topic, has_tls: false, login: Default::default() };
+            kafka.login.0 = Some((Sasl::Plain, "shop".to_owned(), password.to_owned()));
+            clients.client(&Arc::new(Target {
+                protocol: Protocol::Kafka(kafka),
+                authorities: None,
+                timeout: CONNECT_TIME,
+                max_concurrency: None,
+            }))
+        };
+        let first = client("old");
+        assert!(Arc::ptr_eq(&first, &client("old")));
+        assert!(!Arc::ptr_eq(&first, &client("new")));
+    }
 }

@@ -8,7 +8,8 @@ use crate::object::Object;
 /// Beyond so much memory, further packs are read for each table again.
 const MOST_BYTES: usize = 32 << 20;
 
-/// Packs by their names. An object never changes, so no entry is stale while its pack is listed.
+/// Packs by their names, with their first frames. No name is used twice, and only a repair changes an object. So an entry goes when its
+/// pack is not listed any more, is found damaged, or gets another try.
 #[derive(Default)]
 pub(crate) struct Cache {
     packs: BTreeMap<String, Arc<Object>>,

@@ -193,6 +193,19 @@ fn a_damaged_frame_costs_only_its_table_and_stays_while_that_needs_it() {
 }
 
 #[test]
+fn a_pack_that_was_repaired_is_read_from_the_bucket_again() {
+    let mut tables = Tables::new(1, 3, &[]);
+    tables.upload(3);
+    let (name, table) = (tables.shared("").remove(1), &tables.all[2]);
+    let error = || table.restored(&KeyRange::ALL, Until::At(table.highest)).unwrap_err();
+    tables.flip_a_bit(&name, |length| length - 1);
+    assert!(matches!(error(), Error::Damaged { .. }));
+    assert!(matches!(error(), Error::Unrestorable { .. }));
+    tables.flip_a_bit(&name, |length| length - 1);
+    table.assert_restores(table.highest, 1);
+}
+
+#[test]
 fn a_damaged_directory_ends_no_table_silently_and_spares_one_that_had_ended() {
     let mut tables = Tables::new(1, 3, &[]);
     tables.upload(1);

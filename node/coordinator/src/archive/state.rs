@@ -15,6 +15,7 @@ const RESTORES: usize = 2;
 /// See the module.
 #[derive(Debug)]
 pub struct Archives {
+    /// By their names. One is used only while the catalog declares it as it was opened.
     pub(super) stores: Mutex<BTreeMap<String, Arc<Store>>>,
     /// Random bits by which an archive knows this process.
     pub(super) process: OnceLock<[u8; 32]>,

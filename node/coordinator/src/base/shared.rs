@@ -16,7 +16,8 @@ const LEADERS: usize = 100_000;
 /// None of it outlives the process.
 #[derive(Debug, Default)]
 pub struct Shared {
-    /// The leaders of partitions that have no replica here, as the answers of others showed.
+    /// The leaders of partitions that have no replica here, as the answers of others showed. They are hints: a node that does not lead
+    /// refuses the request, and its answer replaces the hint.
     leaders: Mutex<HashMap<PartitionId, NodeId>>,
     pub(crate) unfinished: Unfinished,
     pub(crate) read_questions: Questions,
@@ -67,5 +68,19 @@ impl Shared {
 
     fn leaders(&self) -> MutexGuard<'_, HashMap<PartitionId, NodeId>> {
         self.leaders.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_leader_is_known_until_an_answer_shows_another_or_none() {
+        let (shared, partition) = (Shared::default(), PartitionId::new(7));
+        for leader in [Some(NodeId::new(1)), Some(NodeId::new(2)), None] {
+            shared.learn(partition, leader);
+            assert_eq!(shared.leader(partition), leader);
+        }
     }
 }

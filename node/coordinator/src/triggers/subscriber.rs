@@ -1,4 +1,6 @@
 //! A trigger or a live destination in Kinesis, as its tasks need it.
+//!
+//! It is a copy, with the secrets of that moment. Whatever holds one ends when [`Subscriber::is_current`] says that the catalog differs.
 
 use std::sync::Arc;
 

@@ -11,7 +11,7 @@ pub struct Signer {
     id: String,
     secret: String,
     token: Option<String>,
-    /// That of the last day, region and service.
+    /// That of the last day, region and service. The secret never changes.
     key: Option<(String, SigningKey)>,
 }
 

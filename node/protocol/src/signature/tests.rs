@@ -7,7 +7,7 @@ use aws_sigv4::http_request::{
 use aws_sigv4::sign::v4;
 use stator_model::UnixMillis;
 
-use super::{BodyHash, Received, Signed, SigningKey};
+use super::{BodyHash, Received, Signed, Signer, SigningKey};
 use crate::{ApiError, ErrorCode};
 
 const SECRET: &str = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY";
@@ -319,4 +319,15 @@ fn what_is_not_supported_is_refused_by_name() {
     request.headers.retain(|(name, _)| name != "authorization");
     let text = "Signatures in the query string are not supported: send an 'Authorization' header.";
     request.refused(ErrorCode::InvalidSignatureException, text);
+}
+
+#[test]
+fn a_signer_signs_as_a_new_one_on_another_day_and_for_another_region() {
+    let new = || Signer::new("AKIDEXAMPLE".to_owned(), SECRET.to_owned(), None);
+    let (headers, body) = ([("host", b"localhost".as_slice())], BodyHash::of(BODY));
+    let request = (headers.as_slice(), &body);
+    let (mut used, tomorrow) = (new(), UnixMillis(NOW.0 + 24 * 60 * MINUTE));
+    for (region, now) in [(REGION, NOW), (REGION, tomorrow), ("eu-west-1", tomorrow)] {
+        assert_eq!(used.sign(request, region, now), new().sign(request, region, now));
+    }
 }

@@ -36,7 +36,7 @@ const HTTP_2: &[u8] = b"PRI * HTTP/2";
 pub(super) struct Peer {
     pub(super) address: IpAddr,
     pub(super) is_secure: bool,
-    /// What its last request says. The next one says the same, as a rule.
+    /// What its last request says. The next one says the same, as a rule, but each is compared.
     pub(super) client: Client,
     pub(super) user_agent: Option<HeaderValue>,
 }

@@ -251,4 +251,15 @@ mod tests {
         check(&["br", "gzip; q=1.0"], Some(Encoding::Gzip));
         check(&["gzip;q=0.0"], None);
     }
+
+    #[test]
+    fn the_date_follows_the_clock_both_ways() {
+        let mut date = Date::default();
+        for (millis, second) in [(1000, 1), (1999, 1), (2000, 2), (0, 0)] {
+            assert_eq!(
+                date.at(UnixMillis(millis)),
+                format!("Thu, 01 Jan 1970 00:00:0{second} GMT")
+            );
+        }
+    }
 }

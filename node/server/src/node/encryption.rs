@@ -41,6 +41,7 @@ pub(super) struct Encryption {
 /// The part that the thread of the log owns.
 pub(super) struct LogCipher {
     pub(super) encryption: Arc<Encryption>,
+    /// As the last `Installed` record of each group says. All records pass here, in the order of the log.
     tablets: HashMap<PartitionId, TabletId>,
 }
 

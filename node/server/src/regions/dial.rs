@@ -166,3 +166,29 @@ impl Pool {
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_region_that_is_declared_otherwise_gets_other_connections() {
+        let dialler = Dialler::new("a".to_owned(), None);
+        let remote = RemoteCluster {
+            region: "b".to_owned(),
+            cluster: ClusterId([1; 16]),
+            address: "old:1".to_owned(),
+            ca: None,
+            accepts_clients: false,
+        };
+        for other in [
+            RemoteCluster { cluster: ClusterId([2; 16]), ..remote.clone() },
+            RemoteCluster { address: "new:1".to_owned(), ..remote.clone() },
+            RemoteCluster { ca: Some("another".to_owned()), ..remote.clone() },
+        ] {
+            let pool = dialler.pool(&remote);
+            assert!(Arc::ptr_eq(&pool, &dialler.pool(&remote)));
+            assert!(!Arc::ptr_eq(&pool, &dialler.pool(&other)), "{other:?}");
+        }
+    }
+}

@@ -55,6 +55,7 @@ pub(super) struct Connections {
 enum Trust {
     /// It is read for each connection.
     File(PathBuf),
+    /// As they were at the start.
     System(Arc<ClientConfig>),
 }
 

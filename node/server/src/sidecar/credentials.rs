@@ -1,4 +1,6 @@
 //! What a sidecar signs with: an access key of its environment, or sessions of a role, which any node gives for a token.
+//!
+//! A session is replaced after half of its time, or when a node rejects it. The file of the token is read for each.
 
 use std::env;
 use std::path::PathBuf;
@@ -196,4 +198,34 @@ fn session_name() -> String {
     Some(plain.take(64).collect::<String>())
         .filter(|name| name.len() >= 2)
         .unwrap_or_else(|| "sidecar".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::ready;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_session_is_kept_until_a_node_rejects_it() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let role = Role { name: "shop".to_owned(), token_file: file.path().to_owned() };
+        let signer = Err(role.refused("it has not asked yet"));
+        let current = Mutex::new(Current { signer, due: Duration::ZERO, ends: Duration::ZERO });
+        let credentials = Credentials { role: Some(role), current, turn: Default::default() };
+        for (is_rejected, offered, used) in
+            [(false, "first", "first"), (false, "second", "first"), (true, "third", "third")]
+        {
+            if is_rejected {
+                assert!(credentials.rejected(clock::running() + 2 * PAUSE));
+            }
+            let xml = format!(
+                "<AccessKeyId>id</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>\
+                 <SessionToken>{offered}</SessionToken>"
+            );
+            credentials.renew(|_| ready(Ok(Answer::new(200, xml.into())))).await.unwrap();
+            let headers = credentials.sign((&[], &BodyHash::of(b"")), "us-east-1").unwrap();
+            assert!(headers.iter().any(|(_, value)| value == used), "{headers:?}");
+        }
+    }
 }

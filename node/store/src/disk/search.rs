@@ -16,7 +16,8 @@ use crate::error::{Damage, EngineFailure};
 /// does not answer.
 const MOST_READ: u64 = 4 << 30;
 
-/// The table files that are known to be damaged, and where. Not on disk: a start looks anew.
+/// The table files that are known to be damaged, and where. Not on disk: a start looks anew. Until then fjall neither changes a table
+/// file nor uses its name again.
 #[derive(Debug, Default)]
 pub(super) struct Search {
     damaged: Mutex<BTreeMap<PathBuf, u64>>,

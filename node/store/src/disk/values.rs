@@ -1,6 +1,9 @@
 //! A cache of small values by key (ADR 44). With all blocks in memory, fjall still searches each memtable and an index for a key.
 //!
 //! Reads fill it. A commit replaces the values that are here, and adds none.
+//!
+//! No other change of the store concerns it. An ingestion fills a new tablet, and that a key is absent is never cached. The id of a
+//! dropped tablet is never used again. Keys whose tables are dropped were deleted by commits before.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

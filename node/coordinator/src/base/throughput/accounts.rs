@@ -1,4 +1,6 @@
 //! What this node keeps about the reads, or the writes, of each table and index that it serves.
+//!
+//! Accounts go by ids, which are never used again. Each use compares the limit with the catalog, if that is newer than before.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -93,3 +93,15 @@ async fn every_reply_is_one_write() {
     assert!(ends_with(0, r#"{"__type":"com.amazon.coral.service#UnknownOperationException"}"#));
     assert!(ends_with(1, "\r\n\r\nhealthy: dynamodb.local.amazonaws.com "));
 }
+
+#[test]
+fn each_request_of_a_connection_is_of_the_client_that_it_names() {
+    let (mut peer, limits) = (Peer::new(Ipv6Addr::LOCALHOST.into(), false), Limits::default());
+    for name in ["one", "other"] {
+        let lines = format!("authorization: Credential={name}/\r\nuser-agent: {name}\r\n");
+        let text = format!("GET / HTTP/1.1\r\n{lines}\r\n");
+        peer.update(&Head::parse(text.as_bytes(), &limits).expect("plain").expect("whole"));
+        assert_eq!(&*peer.client, name);
+        assert_eq!(peer.user_agent, Some(HeaderValue::from_static(name)));
+    }
+}
