@@ -2,6 +2,7 @@
 
 mod from_aws;
 mod random_policies;
+mod searches;
 
 use std::time::Duration;
 

@@ -107,6 +107,7 @@ impl Context for Request<'_> {
             | Key::ReturnConsumedCapacity
             | Key::EnclosingOperation
             | Key::FullTableScan
+            | Key::SearchHash
             | Key::TagKeys
             | Key::ResourceTag(_)
             | Key::RequestTag(_) => return demand.values(key),

@@ -64,7 +64,9 @@ impl Grant {
     /// From which level on all nodes know what it means.
     pub(crate) fn level(&self) -> FeatureLevel {
         let is_new = |policy: &Policy| !self.is_legacy || policy.is_extended();
-        if self.assumers.is_some() || self.policy.as_ref().is_some_and(is_new) {
+        if self.policy.as_ref().is_some_and(Policy::limits_searches) {
+            FeatureLevel::SEARCH_CONDITIONS
+        } else if self.assumers.is_some() || self.policy.as_ref().is_some_and(is_new) {
             FeatureLevel::AWS_POLICIES
         } else if *self == Self::default() {
             FeatureLevel::ACCESS_KEYS

@@ -107,6 +107,12 @@ impl Input {
         self.condition.as_ref().is_some_and(|it| it.questions() > MANY)
     }
 
+    /// The value of the index's HASH attribute that it is limited to, if there is one.
+    pub(crate) fn hash_value(&self, table: &TableDescription) -> Option<&AttributeValue> {
+        let (index, _) = table.vector_indexes().find(|(it, _)| it.name == self.index)?;
+        condition::hash_of(self.condition.as_ref()?, &index.key_schema.partition.first()?.name)
+    }
+
     pub(crate) fn validate(self, table: &TableDescription) -> Result<SearchVectors, ApiError> {
         let (name, refuse) = (&self.index, |text: String| Err(ApiError::validation(text)));
         let Some((index, vector)) = table.vector_indexes().find(|(it, _)| it.name == *name) else {

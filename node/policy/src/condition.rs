@@ -67,6 +67,10 @@ impl Condition {
         Ok(Self { key: Key::named(key)?, if_absent, needs_all, is_negated, values })
     }
 
+    pub(crate) const fn key(&self) -> &Key {
+        &self.key
+    }
+
     pub(crate) fn holds(&self, context: &dyn Context) -> bool {
         let given = context.values(&self.key);
         let mut passes = given.iter().map(|given| self.matches(given, context) != self.is_negated);

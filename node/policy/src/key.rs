@@ -16,6 +16,8 @@ pub enum Key {
     ReturnConsumedCapacity,
     EnclosingOperation,
     FullTableScan,
+    /// `stator:SearchHashValues`, which AWS does not have.
+    SearchHash,
     CurrentTime,
     EpochTime,
     SecureTransport,
@@ -74,6 +76,7 @@ impl Key {
             ("dynamodb:returnconsumedcapacity", None) => Self::ReturnConsumedCapacity,
             ("dynamodb:enclosingoperation", None) => Self::EnclosingOperation,
             ("dynamodb:fulltablescan", None) => Self::FullTableScan,
+            ("stator:searchhashvalues", None) => Self::SearchHash,
             ("aws:currenttime", None) => Self::CurrentTime,
             ("aws:epochtime", None) => Self::EpochTime,
             ("aws:securetransport", None) => Self::SecureTransport,

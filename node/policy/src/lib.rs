@@ -96,6 +96,11 @@ impl Policy {
         self.0.statements.iter().any(|it| it.effect == Effect::Allow && it.has_action(&action))
     }
 
+    /// Whether it has a condition key that nodes below feature level 15 do not know.
+    pub fn limits_searches(&self) -> bool {
+        self.0.statements.iter().flat_map(|it| it.keys()).any(|key| *key == Key::SearchHash)
+    }
+
     /// Whether it has parts that nodes below feature level 14 cannot read.
     pub fn is_extended(&self) -> bool {
         self.0.statements.iter().any(|statement| {

@@ -4,6 +4,7 @@
 
 mod actions;
 mod refusal;
+mod searches;
 mod warnings;
 
 pub use self::refusal::Inadmissible;

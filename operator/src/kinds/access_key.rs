@@ -140,7 +140,7 @@ pub struct AccessKeyStatus {
     /// With serviceAccounts: the audience that their projected tokens need.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audience: Option<String>,
-    /// How the object is: Ready, Reconciling and Stalled. PolicyWarning is there while a part of its policy can never match, and
+    /// How the object is: Ready, Reconciling and Stalled. PolicyWarning is there while its policy has warnings, and
     /// Revoked says whether the annotation stator.dev/revoke-access-key has named a key.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]

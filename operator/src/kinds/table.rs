@@ -92,7 +92,7 @@ pub struct TableObjectStatus {
     #[serde(flatten)]
     pub scaled: ScaledTable,
     /// How the object is: Ready, Reconciling and Stalled; with autoScaling also ScalingActive, with point-in-time recovery BackupsHealthy.
-    /// PolicyWarning is there while a part of its policies can never match.
+    /// PolicyWarning is there while its policies have warnings.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,

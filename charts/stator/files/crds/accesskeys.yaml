@@ -177,7 +177,7 @@ spec:
                 type: string
               conditions:
                 description: |-
-                  How the object is: Ready, Reconciling and Stalled. PolicyWarning is there while a part of its policy can never match, and
+                  How the object is: Ready, Reconciling and Stalled. PolicyWarning is there while its policy has warnings, and
                   Revoked says whether the annotation stator.dev/revoke-access-key has named a key.
                 items:
                   description: >-

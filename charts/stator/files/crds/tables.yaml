@@ -833,7 +833,7 @@ spec:
               conditions:
                 description: |-
                   How the object is: Ready, Reconciling and Stalled; with autoScaling also ScalingActive, with point-in-time recovery BackupsHealthy.
-                  PolicyWarning is there while a part of its policies can never match.
+                  PolicyWarning is there while its policies have warnings.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API

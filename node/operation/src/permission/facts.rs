@@ -12,7 +12,7 @@ use stator_policy::{Key, Policy};
 
 use crate::options::{Choice, ReturnValues, Select};
 use crate::statement::Named;
-use crate::{ReturnConsumedCapacity, query};
+use crate::{ReturnConsumedCapacity, query, search_vectors};
 
 /// The parts of a request that one demand is about.
 #[derive(Clone, Copy, Default)]
@@ -20,6 +20,7 @@ pub(crate) struct Facts<'a> {
     /// Keys, or whole items.
     pub(crate) items: &'a [&'a AttributeMap],
     pub(crate) query: Option<&'a query::Input>,
+    pub(crate) search: Option<&'a search_vectors::Input>,
     pub(crate) statement: Option<&'a Named>,
     pub(crate) projection: Option<&'a Projection>,
     /// A condition or a filter.
@@ -53,6 +54,11 @@ impl<'a> Facts<'a> {
                 let select = self.statement.filter(|_| self.select.is_some()).zip(table);
                 let scans = select.map(|(select, table)| select.partition_keys(table).is_empty());
                 one(scans.map(|scans| if scans { "true" } else { "false" }))
+            }
+            Key::SearchHash => {
+                // A search that no HASH limits has the empty text, which is no key. Without a value it would pass `ForAllValues`.
+                let hash = |search: &'a search_vectors::Input| text(search.hash_value(table?)?);
+                self.search.map(|search| hash(search).unwrap_or_default()).into_iter().collect()
             }
             Key::ResourceTag(key) => {
                 table.map(|table| table.settings.tags.values_in_any_case(key)).unwrap_or_default()

@@ -38,7 +38,11 @@ impl Judge<'_> {
             ItemRequest::SearchVectors(input) => self.ask(
                 ("dynamodb:SearchVectors", Kind::Read),
                 Resource::Index(input.table.name(), &input.index),
-                &Facts { capacity: Some(input.return_capacity), ..Facts::default() },
+                &Facts {
+                    search: Some(input),
+                    capacity: Some(input.return_capacity),
+                    ..Facts::default()
+                },
             ),
             ItemRequest::BatchGetItem(input) => input.tables.iter().try_for_each(|wanted| {
                 let keys: Vec<&AttributeMap> = wanted.keys.iter().collect();

@@ -41,6 +41,13 @@ pub(super) fn bind(
     Ok((KeyRange::of_prefix(&prefix), condition.and_then(|it| without(it, name))))
 }
 
+/// The value that [`bind`] finds for the HASH attribute of this name.
+pub(super) fn hash_of<'a>(condition: &'a Condition, name: &str) -> Option<&'a AttributeValue> {
+    let mut tests = Vec::new();
+    add_tests(condition, true, &mut tests).ok()?;
+    hash_value(name, &tests).ok()
+}
+
 fn refused(rest: &str) -> ApiError {
     ApiError::validation(format!("SearchConditionExpression {rest}"))
 }

@@ -1,9 +1,9 @@
-//! The parts of a policy that can never match in one cluster.
+//! The parts of a policy that can never match in one cluster, or that do not limit what they seem to.
 
 use std::collections::BTreeSet;
 
-use super::Holder;
 use super::actions::{Target, targets};
+use super::{Holder, searches};
 use crate::document::{self, Effect, Version};
 use crate::pattern::{ANY_NAME, ArnPattern, NoContext};
 use crate::statement::{Statement, is_of_dynamodb};
@@ -41,7 +41,8 @@ impl Policy {
         let literal = (is_literal && self.text().contains("${"))
             .then(|| r#"its variables are plain text: add "Version": "2012-10-17""#.to_owned());
         let of_statements = self.reviewed().flat_map(|(given, read)| {
-            let found = review.statement(given, read).into_iter();
+            let search = searches::unlimited(self, holder, (region, account), given, read);
+            let found = review.statement(given, read).into_iter().chain(search);
             found.map(|text| format!("statement {} ({:?}): {text}", read.name, read.effect))
         });
         refused.into_iter().chain(literal).chain(of_statements).take(MOST).collect()

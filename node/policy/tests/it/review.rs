@@ -228,3 +228,54 @@ fn the_default_account_is_a_second_name_of_the_own_one() {
         assert_eq!(answer == Answer::ExplicitDeny, is_denied, "{fields}");
     }
 }
+
+#[test]
+fn a_search_that_leading_keys_do_not_limit_gets_a_warning() {
+    let limit = |operator, key| when(operator, key, "tenant-1");
+    let leading = limit("ForAllValues:StringEquals", "dynamodb:LeadingKeys");
+    let statement = |effect, action: &str, resource: &str, condition: &Value| json!({"Effect": effect, "Action": format!("dynamodb:{action}"), "Resource": format!("arn:aws:dynamodb:*:*:table/{resource}"), "Condition": condition});
+    let (all, query) = (
+        statement("Allow", "*", "notes*", &leading),
+        statement("Allow", "Query", "notes", &leading),
+    );
+    let search = |effect, resource, condition: &Value| {
+        statement(effect, "SearchVectors", resource, condition)
+    };
+    let (always, hash) = (json!({}), "stator:SearchHashValues");
+    let other_tenant = limit("ForAnyValue:StringNotEquals", "dynamodb:LeadingKeys");
+    for (is_open, statements) in [
+        (true, json!([all])),
+        (true, json!([all, statement("Deny", "Scan", "*", &always)])),
+        (true, json!([all, search("Deny", "carts/index/*", &always)])),
+        (true, json!([query, search("Allow", "notes/index/near", &always)])),
+        (
+            true,
+            json!([
+                statement("Allow", "*", "*", &always),
+                statement("Deny", "*", "notes*", &other_tenant)
+            ]),
+        ),
+        (false, json!([query])),
+        (false, json!([statement("Allow", "*", "notes", &leading)])),
+        (
+            false,
+            json!([statement(
+                "Allow",
+                "*",
+                "notes*",
+                &limit("StringEquals", "dynamodb:LeadingKeys")
+            )]),
+        ),
+        (false, json!([query, search("Allow", "carts/index/near", &always)])),
+        (false, json!([query, search("Allow", "notes/index/*", &limit("StringEquals", hash))])),
+        (false, json!([all, search("Deny", "*", &always)])),
+        (false, json!([all, search("Deny", "notes*", &limit("StringNotEquals", hash))])),
+    ] {
+        let text = json!({"Version": "2012-10-17", "Statement": statements}).to_string();
+        let found =
+            Policy::parse(&text, Kind::Identity).unwrap().warnings(KEY, "us-east-1", ACCOUNT);
+        assert_eq!(found.concat().contains("SearchVectors"), is_open, "{statements}: {found:?}");
+    }
+    let denied = json!({"Action": "dynamodb:*", "Condition": other_tenant});
+    assert!(warnings(TABLE, &denied).contains("SearchVectors"));
+}

@@ -126,6 +126,9 @@ pub(super) fn tags(messages: Vec<Tag>) -> Tags {
 
 /// From which level on a cluster keeps these settings: nodes of an older version would lose one that they do not know.
 pub(crate) fn level_of(settings: &TableSettings) -> FeatureLevel {
+    if settings.policies.0.values().any(|policy| policy.document.limits_searches()) {
+        return FeatureLevel::SEARCH_CONDITIONS;
+    }
     if !settings.insights.0.is_empty() {
         return FeatureLevel::INSIGHTS;
     }
