@@ -118,6 +118,10 @@ defects! {
     ReadIndexIgnored,
     /// A read index leaves out the entries that prepare transactions.
     ReadIndexWithoutIntents,
+    /// A consistent read at a follower takes the answer to a question about its item that was sent before it began.
+    JoinsSentQuestion,
+    /// A leader names a read index before it has applied all that is committed.
+    IndexNamedBeforeApply,
     /// A replica that was complete once answers eventually consistent reads for ever.
     AgeIgnored,
     /// A leader without a lease tells followers up to when they are complete.

@@ -450,6 +450,7 @@ impl ReplicaHandle {
     pub fn read_index(&self, key: KeyHash, now: Duration) -> Option<LogIndex> {
         match self.read_point(|| now) {
             ReadPoint::Now => Some(self.read_indexes.of(key)),
+            ReadPoint::At(_) if planted!(IndexNamedBeforeApply) => Some(self.read_indexes.of(key)),
             ReadPoint::At(_) | ReadPoint::Unproven | ReadPoint::NotServing => None,
         }
     }

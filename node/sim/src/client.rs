@@ -170,6 +170,14 @@ impl Ask {
         } else {
             KeyNumber(random.below(plan.keys))
         };
+        if plan.is_racing {
+            if random.chance(3, 4) {
+                return Self::Get { name, key: KeyNumber(0), consistent: true };
+            }
+            *writes += 1;
+            let target = (name, KeyNumber(0), WriteNumber(*writes));
+            return Self::Write(Writing::draw(target, false, plan, random, versions));
+        }
         if plan.triggers.is_some() && *writes < 5 && random.chance(1, 2) {
             return Self::Update { name, setting: Setting::Stream(true) };
         }
@@ -218,7 +226,7 @@ impl Ask {
             },
             88..91 => Self::Create { name, indexed: random.chance(1, 2) },
             91..94 if plan.deletes => Self::Delete { name },
-            91..95 => Self::Update { name, setting: drawn_setting(random) },
+            91..95 => Self::Update { name, setting: drawn_setting(plan, random) },
             95..98 => Self::Describe { name },
             _ => Self::List,
         }
@@ -314,7 +322,7 @@ const WANTS: [Wants; 6] =
     [Wants::Nothing, Wants::Old, Wants::New, Wants::FieldOld, Wants::FieldNew, Wants::FieldNew];
 
 /// Tables are seldom protected for long: they are to be deleted, too.
-fn drawn_setting(random: &mut Random) -> Setting {
+fn drawn_setting(plan: &Plan, random: &mut Random) -> Setting {
     match random.below(12) {
         9.. => Setting::Indexed(random.chance(2, 3)),
         7..9 => Setting::Expiring,
@@ -322,6 +330,8 @@ fn drawn_setting(random: &mut Random) -> Setting {
         0 => Setting::Protected(true),
         1 => Setting::Protected(false),
         2 => Setting::Units(0),
+        // A table with a vector index is billed on demand.
+        3 if plan.features.has_vectors => Setting::Units(0),
         3 => Setting::Units(random.within(1, 9).pow(3) * 20),
     }
 }
@@ -378,7 +388,7 @@ impl Call {
         here: Arc<Surroundings>,
         called: Moment,
     ) -> Result<Self, Violation> {
-        let (operation, body) = ask.body(plan.views);
+        let (operation, body) = ask.body(plan);
         let body = body.to_string().into_bytes();
         let request = Request::parse(operation, &body).map_err(|error| {
             Violation::new("replies", format!("{ask:?} was refused: {error:?}"))

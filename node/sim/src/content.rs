@@ -135,6 +135,30 @@ pub fn global_indexes() -> Value {
     }])
 }
 
+/// The name of the vector index.
+pub const NEAR: &str = "near";
+/// The attribute that it is of.
+pub const VECTOR: &str = "vector";
+
+/// `VectorIndexes` of CreateTable.
+pub fn vector_indexes() -> Value {
+    json!([{
+        "IndexName": NEAR,
+        "VectorAttribute": { "AttributeName": VECTOR },
+        "Dimensions": 1,
+        "DistanceFunction": "EUCLIDEAN",
+        "Projection": { "ProjectionType": "KEYS_ONLY" },
+    }])
+}
+
+/// An item with the vector of a write, which is that far from 0.
+pub fn with_vector(mut item: Value, write: WriteNumber) -> Value {
+    if let Some(attributes) = item.as_object_mut() {
+        attributes.insert(VECTOR.to_owned(), json!({ "L": [{ "N": write.0.to_string() }] }));
+    }
+    item
+}
+
 /// What the stream of a table of this name shows, in a run with these [`views`](crate::Plan::views).
 pub fn view_of(name: u64, views: u64) -> &'static str {
     match (name % 2 + views) % 4 {
@@ -215,7 +239,11 @@ pub fn content_of(kind: KeyKind, key: KeyNumber, found: &Value) -> Result<Conten
         first: number(Field::First.name()).map(WriteNumber),
     };
     let padding = found.pointer("/padding/S").and_then(Value::as_str).unwrap_or_default();
-    if *found == item(kind, key, content, padding.len()) {
+    let mut expected = item(kind, key, content, padding.len());
+    if let Some(write) = content.put.filter(|_| found.get(VECTOR).is_some()) {
+        expected = with_vector(expected, write);
+    }
+    if *found == expected {
         Ok(content)
     } else {
         Err(format!("parts of {content:?} are not its own"))

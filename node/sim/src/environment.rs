@@ -23,7 +23,7 @@ use stator_model::{
 use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
 use stator_replica::{Event, Now, Published};
-use stator_store::{Engine, MemoryEngine};
+use stator_store::Engine;
 use stator_trigger::{Answer, Call, Target};
 
 use crate::owner::Statement;
@@ -72,8 +72,10 @@ pub struct About {
     pub table: Option<TableId>,
     /// Whether something of it may have been carried out.
     pub begun: bool,
-    /// Whether a replica of this node answered a part of it without leading.
+    /// Whether a follower on this node answered an eventually consistent part of it.
     pub followed: bool,
+    /// Whether one answered a consistent part.
+    pub followed_consistently: bool,
     /// Items that had expired and were deleted.
     pub expired: u64,
     /// Attempts of transactions that were cancelled in their rows.
@@ -86,18 +88,19 @@ impl About {
         self.table = more.table.or(self.table);
         self.begun |= more.begun;
         self.followed |= more.followed;
+        self.followed_consistently |= more.followed_consistently;
     }
 }
 
-/// What outlives a process: its store, object stores and a port for other regions if the world has any, and its settings.
-pub type Equipment = (MemoryEngine, Option<Arc<Stores>>, Option<Arc<Port>>, Arc<Tuning>);
+/// What a process is given: its store, object stores and a port for other regions if the world has any, and its settings.
+pub type Equipment = (Arc<dyn Engine>, Option<Arc<Stores>>, Option<Arc<Port>>, Arc<Tuning>);
 
 /// See the module.
 pub struct Surroundings {
     id: NodeId,
     has_peers: bool,
     service: ServiceInfo,
-    engine: MemoryEngine,
+    engine: Arc<dyn Engine>,
     shared: Shared,
     calls: Calls,
     stores: Option<Arc<Stores>>,
@@ -254,7 +257,7 @@ impl Environment for Surroundings {
     }
 
     fn engine(&self) -> &dyn Engine {
-        &self.engine
+        &*self.engine
     }
 
     fn report_unreadable(&self, _: PartitionId, _: &'static str, error: &stator_store::Error) {
@@ -320,7 +323,7 @@ impl Environment for Surroundings {
         &self,
         read: impl FnOnce(&dyn Engine) -> T + Send + 'static,
     ) -> Option<T> {
-        let found = read(&self.engine);
+        let found = read(&*self.engine);
         self.step().await;
         Some(found)
     }
@@ -415,8 +418,9 @@ impl Environment for Surroundings {
     fn note(&self, what: Observation) {
         let mut inner = self.lock();
         match what {
-            Observation::ReadAtFollower | Observation::ConsistentReadAtFollower => {
-                inner.traces.about.followed = true
+            Observation::ReadAtFollower => inner.traces.about.followed = true,
+            Observation::ConsistentReadAtFollower => {
+                inner.traces.about.followed_consistently = true
             }
             Observation::Misunderstood { from, what, error } => {
                 inner.traces.strange = Some(format!("{what} of {from} is not understood: {error}"));

@@ -189,7 +189,7 @@ pub enum Purpose {
     Rows,
     /// Another region has asked for something.
     OtherRegion,
-    /// A client writes to a global table, or a sidecar asks for something.
+    /// A client or a sidecar asks for something that the history does not have.
     Client,
 }
 
@@ -210,7 +210,7 @@ impl Purpose {
 pub enum Pace {
     /// The world is not at rest until it has ended.
     Finite,
-    /// It goes on at rest, and changes nothing then.
+    /// It goes on at rest, and changes nothing then that can be read.
     Endless,
     /// It would never let the world rest. It runs only in `busy` worlds, until they calm down; all worlds also run single rounds of it.
     Periodic,
@@ -234,18 +234,16 @@ impl Pace {
             | Listed::DataKeys
             | Listed::Inventory
             | Listed::MergePacks
-            | Listed::ExpireJobs => Self::Endless,
+            | Listed::ExpireJobs
+            | Listed::TableClass
+            | Listed::Vectors => Self::Endless,
             Listed::WatchSplits
             | Listed::Expiry
             | Listed::Upkeep
             | Listed::AbandonedTransactions
             | Listed::TransactionRows
             | Listed::SidecarWatches => Self::Periodic,
-            Listed::Balance
-            | Listed::Repair
-            | Listed::Scrub
-            | Listed::TableClass
-            | Listed::Vectors => Self::Caring,
+            Listed::Balance | Listed::Repair | Listed::Scrub => Self::Caring,
             Listed::Ship(..) | Listed::Members(_) | Listed::Tombstones => Self::Linked,
         }
     }

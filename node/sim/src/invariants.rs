@@ -21,6 +21,7 @@ pub mod ranges;
 pub mod regions;
 pub mod registers;
 pub mod replicas;
+pub mod searches;
 pub mod serial;
 pub mod sidecars;
 pub mod splits;

@@ -5,7 +5,7 @@
 //! a random source or the order of a hash map: a seed means the same run for ever.
 //!
 //! To be read in this order: [`plan`] (what a run will be like), [`world`] (how it goes), [`node`] (a
-//! machine), [`process`] (a mirror of the server's threads), [`environment`] (what the coordination of requests runs on), [`disk`], [`clock`] and
+//! machine), [`process`] (a mirror of the server's threads), its [`store`], [`environment`] (what the coordination of requests runs on), [`disk`], [`clock`] and
 //! [`network`] (what goes wrong around them), [`item`], [`history`] and [`linear`] (what clients saw, and
 //! whether it can be), [`invariants`] (what must hold). [`run`] makes one run, [`replay`] one with a trace.
 //! Transactions write and read [`lists`]. How nodes are set says [`tuning`].
@@ -38,6 +38,7 @@ mod receiver;
 pub mod regions;
 pub mod run;
 pub mod sidecars;
+pub mod store;
 pub mod stores;
 pub mod task;
 pub mod trace;

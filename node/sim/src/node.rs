@@ -19,6 +19,7 @@ use crate::plan::{Doom, Loss, Moment as Instant, Plan};
 use crate::process::{Actor, Death, Machine, Process};
 use crate::random::Random;
 use crate::regions::Port;
+use crate::store::Store;
 use crate::stores::Stores;
 use crate::tuning::Tuning;
 
@@ -28,7 +29,7 @@ pub struct Node {
     pub id: NodeId,
     /// The disk of its log.
     pub disk: Disk,
-    /// Its store.
+    /// The disk of its store.
     pub engine: MemoryEngine,
     /// Writes of the store fail since then.
     pub store_failed: bool,
@@ -148,15 +149,16 @@ impl Node {
             Membership::Founder | Membership::Outsider => (0, None),
             Membership::Joined(replica) => (0, Some(replica)),
         };
+        let store = Store::open(&self.engine, plan.features.is_encrypted);
         let around = (self.id, self.has_peers);
         let around = Surroundings::new(
             around,
-            (self.engine.clone(), stores, port, tuning),
+            (Arc::clone(&store.engine), stores, port, tuning),
             (self.now(time), random.fork()),
         );
         let machine = Machine {
             disk: self.disk.clone(),
-            engine: self.engine.clone(),
+            store,
             around,
             expect: self.identity,
             new_id: self.new_id,

@@ -6,6 +6,7 @@ use stator_replica::{KEEP, LONGEST_ENTRY, REMEMBER};
 
 pub use self::archive::{ArchivePlan, Faults};
 pub use self::busy::BusyPlan;
+pub use self::features::Features;
 pub use self::regions::{RegionsPlan, ReplicationPlan};
 pub use self::sidecars::SidecarsPlan;
 pub use self::transactions::{Step, TransactionPlan};
@@ -14,6 +15,7 @@ use crate::random::Random;
 
 mod archive;
 mod busy;
+mod features;
 mod regions;
 mod sidecars;
 mod transactions;
@@ -87,6 +89,10 @@ pub struct Plan {
     pub clock_jumps: bool,
     /// How each life ends, if that is not to be drawn.
     pub steer: Option<Steer>,
+    /// What tables and stores have beyond the usual.
+    pub features: Features,
+    /// Whether clients do little but write one item and read it consistently, without pauses.
+    pub is_racing: bool,
     /// Which views the streams of tables have.
     pub views: u64,
     /// How tables are archived, if they are.
@@ -301,6 +307,8 @@ impl Plan {
             ailing: None,
             triggers: None,
             steer: None,
+            features: Features::of(seed),
+            is_racing: false,
             views: 0,
             archive: None,
             transactions: None,
@@ -360,6 +368,22 @@ impl Plan {
         };
         let (splits, steps) = (Some(600 + seed % 5 * 600), plan.steps * 2);
         Self { formed: true, conditions: 10, splits, steps, triggers: Some(triggers), ..plan }
+    }
+
+    /// A cluster in which consistent reads at followers race with writes of their item.
+    pub fn racing_cluster(seed: u64) -> Self {
+        let plan = Self::plain_cluster(seed);
+        Self {
+            is_racing: true,
+            features: Features { reads_at_followers: true, ..plan.features },
+            weather: Weather { slowest: 2 << (seed % 5), ..plan.weather },
+            formed: true,
+            deletes: false,
+            names: 1,
+            hot_keys: 1,
+            conditions: 0,
+            ..plan
+        }
     }
 
     /// That of [`cluster`](Self::cluster) without transactions.

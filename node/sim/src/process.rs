@@ -19,13 +19,14 @@ use stator_replica::{
     LagLimits, Limits, LogTask, Now, Output, Published, ShardLimits, SnapshotInbox, SnapshotOrder,
     Start, TICK,
 };
-use stator_store::{Engine, MemoryEngine};
+use stator_store::Engine;
 
 use crate::disk::{Aim, Disk, Phase};
 use crate::environment::Surroundings;
 use crate::invariants::Watch;
 use crate::plan::Moment;
 use crate::random::Random;
+use crate::store::Store;
 use crate::violation::Violation;
 
 mod storing;
@@ -75,7 +76,7 @@ pub struct Machine {
     /// The disk of the log.
     pub disk: Disk,
     /// The store.
-    pub engine: MemoryEngine,
+    pub store: Store,
     /// What its tasks see.
     pub around: Arc<Surroundings>,
     /// The log that must be there; `None` until the node was formed.
@@ -128,7 +129,8 @@ pub struct Process {
     /// How many splits were applied.
     pub splits: u64,
     disk: Disk,
-    engine: MemoryEngine,
+    /// Its store.
+    pub store: Store,
     /// The core's queue.
     pub events: VecDeque<Event>,
     log_tasks: VecDeque<LogTask>,
@@ -239,7 +241,7 @@ impl Process {
         now: Duration,
         watch: &mut Watch,
     ) -> Result<(Self, LogId), Death> {
-        let Machine { disk, engine, around, expect, new_id, segments, persist_every, .. } = machine;
+        let Machine { disk, store, around, expect, new_id, segments, persist_every, .. } = machine;
         let Machine { limits, dies_at, forming, founders: nodes, joined, .. } = machine;
         let Machine { seed, keep, remember, sleep_after, repair_after, longest_entry, .. } =
             machine;
@@ -255,7 +257,7 @@ impl Process {
         let log_is_long = log.kept_segments() > LONG_LOG && !has_peers;
         let start = Start {
             recovered,
-            engine: &engine,
+            engine: &*store.engine,
             forming,
             nodes,
             joined,
@@ -270,7 +272,7 @@ impl Process {
             seed,
         };
         let core = Core::start(start).map_err(|error| failed("start the core", &error))?;
-        let shared: Arc<dyn Engine> = Arc::new(engine.clone());
+        let shared = Arc::clone(&store.engine);
         let process = Self {
             core,
             preparer: log.preparer(),
@@ -284,7 +286,7 @@ impl Process {
             fell_behind: 0,
             splits: 0,
             disk,
-            engine,
+            store,
             events: VecDeque::new(),
             log_tasks: VecDeque::new(),
             apply_tasks: VecDeque::new(),
@@ -315,8 +317,8 @@ impl Process {
     }
 
     /// The store.
-    pub fn engine(&self) -> &MemoryEngine {
-        &self.engine
+    pub fn engine(&self) -> &dyn Engine {
+        &*self.store.engine
     }
 
     /// The disk of the log.
@@ -428,7 +430,7 @@ impl Process {
             Actor::Sweep => self.run_sweep(),
             Actor::Reclaim => {
                 self.reclaim_at = now.running + RECLAIM_EVERY;
-                let reclaimed = self.engine.reclaim();
+                let reclaimed = self.engine().reclaim();
                 reclaimed.map(|_| ()).map_err(|error| failed("reclaim tablets", &error))
             }
             Actor::Upkeep => {

@@ -57,8 +57,8 @@ impl Tuning {
     /// That of this plan, at its beginning.
     pub fn new(plan: &Plan) -> Self {
         let transactions = plan.transactions.map_or(SETTINGS.transactions, |it| it.settings);
-        // Few reads meet here, so even a single one asks for its read index. Other seeds forward all.
-        let follower_reads_from = plan.seed.is_multiple_of(3).then_some(1);
+        // Few reads meet here, so even a single one asks for its read index.
+        let follower_reads_from = plan.features.reads_at_followers.then_some(1);
         let mut troubled = Settings { transactions, follower_reads_from, ..SETTINGS };
         if let Some(plan) = plan.replication {
             (troubled.regions, troubled.changes_kept) = (plan.settings, plan.changes_kept);
@@ -71,6 +71,10 @@ impl Tuning {
         if plan.ailing.is_some() {
             troubled.intervals.load = Duration::from_millis(500);
             troubled.balance_floors.bytes = 20.0;
+        }
+        if plan.features.switches_class && plan.busy.is_none() {
+            // Conversions begin after a fifth of it.
+            troubled.intervals.load = Duration::from_secs(1);
         }
         if plan.triggers.is_some() {
             troubled.changes_kept = FOR_EVER;

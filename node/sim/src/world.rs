@@ -14,6 +14,7 @@ mod archive;
 mod busy;
 mod calls;
 mod days;
+mod features;
 mod lists;
 mod messages;
 mod own;

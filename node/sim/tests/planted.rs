@@ -31,7 +31,7 @@ them, never a release. `make planted` arms one after the other and runs the simu
 
 The last column names the run and its seed: a single node, a cluster, nodes that are forming a cluster, the units of a
 table, clusters in several regions, or a cluster with sidecars.
-`archived` runs have archived tables, `busy` runs also exports, imports and all periodic tasks, `ailing` runs damage, scrubs and balancing, `triggering` runs triggers, `contended` runs little but transactions, and `plain` runs no transactions.
+`archived` runs have archived tables, `busy` runs also exports, imports and all periodic tasks, `ailing` runs damage, scrubs and balancing, `triggering` runs triggers, `racing` runs little but writes and consistent reads of one item, `contended` runs little but transactions, and `plain` runs no transactions.
 `stopped` means that the node ended itself, by a check of its own, although nothing had failed; `panic` that an
 assertion in it did not hold; `replies` that a client got what cannot be; `forming` that there were two clusters, or
 none; `units` that a table got too many, or too few. Every other check is explained in the file of its name in
@@ -58,13 +58,14 @@ enum World {
     BusyCluster,
     AilingCluster,
     TriggeringCluster,
+    RacingCluster,
     Regions,
     Sidecars,
 }
 
 impl World {
     /// All of them; those first that take least.
-    const ALL: [Self; 16] = [
+    const ALL: [Self; 17] = [
         Self::Forming,
         Self::Units,
         Self::Node,
@@ -75,6 +76,7 @@ impl World {
         Self::BusyCluster,
         Self::AilingCluster,
         Self::TriggeringCluster,
+        Self::RacingCluster,
         Self::ContendedNode,
         Self::ContendedCluster,
         Self::PlainNode,
@@ -99,6 +101,7 @@ impl World {
             Self::BusyCluster => "busy-cluster",
             Self::AilingCluster => "ailing-cluster",
             Self::TriggeringCluster => "triggering-cluster",
+            Self::RacingCluster => "racing-cluster",
             Self::Regions => "regions",
             Self::Sidecars => "sidecars",
         }
@@ -119,6 +122,7 @@ impl World {
             Self::BusyCluster => Some(Plan::busy_cluster(seed)),
             Self::AilingCluster => Some(Plan::ailing_cluster(seed)),
             Self::TriggeringCluster => Some(Plan::triggering_cluster(seed)),
+            Self::RacingCluster => Some(Plan::racing_cluster(seed)),
         }
     }
 }

@@ -15,7 +15,7 @@ use stator_model::{KeyHash, LogIndex, NodeId, PartitionId, ThroughputMode, plant
 use stator_operation::read::{Part, PartContent, Place};
 use stator_protocol::ApiError;
 use stator_replica::ReplicaHandle;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 
 use crate::base::local::read_store;
 use crate::{Environment, Known, Leaders, Rpc};
@@ -91,14 +91,44 @@ async fn confirmed(
     let fewest = env.settings().follower_reads_from?;
     let Place::Item(location) = &part.place else { return None };
     let (handle, questions) = (follower(env, part)?, &env.shared().read_questions);
-    let (number, index) =
-        questions.join(leader, handle.partition(), KeyHash::at(location.as_bytes()));
-    env.yield_now().await;
-    if let Some(question) = questions.take(leader, number).filter(|it| it.readers.len() >= fewest) {
-        Box::pin(ask(env, leader, question)).await;
-    }
-    let index = index.await.ok()?;
+    let (partition, key) = (handle.partition(), KeyHash::at(location.as_bytes()));
+    let own_index = async {
+        let (number, index) = questions.join(leader, partition, key);
+        env.yield_now().await;
+        let question = questions.take(leader, number);
+        if let Some(question) = question.filter(|it| it.readers.len() >= fewest) {
+            Box::pin(ask(env, leader, question)).await;
+        }
+        index.await.ok()
+    };
+    let index = match planted!(JoinsSentQuestion) {
+        true => Box::pin(earlier_index(env, (partition, key), own_index)).await?,
+        false => own_index.await?,
+    };
     (handle.applied() >= index || planted!(ReadIndexIgnored)).then_some(handle)
+}
+
+/// A planted defect: the index that an earlier read of the same item waits for, if one does.
+async fn earlier_index(
+    env: &impl Environment,
+    item: (PartitionId, KeyHash),
+    own_index: impl Future<Output = Option<LogIndex>>,
+) -> Option<LogIndex> {
+    type Sent = Mutex<BTreeMap<(PartitionId, KeyHash), watch::Receiver<Option<LogIndex>>>>;
+    let (answer, own) = watch::channel(None);
+    let earlier = {
+        let mut sent = env.shared().state::<Sent>().lock().ok()?;
+        sent.retain(|_, index| index.has_changed().is_ok());
+        Some(sent.entry(item).or_insert_with(|| own.clone()).clone())
+            .filter(|it| !it.same_channel(&own))
+    };
+    let Some(mut earlier) = earlier else {
+        let index = own_index.await;
+        answer.send_replace(index);
+        return index;
+    };
+    earlier.changed().await.ok()?;
+    *earlier.borrow()
 }
 
 /// The replica here, if it may answer and is likely to be far enough.

@@ -7,15 +7,16 @@ use super::{Ask, Wants, Writing, batch, keys, kind_of, table_name};
 use crate::content::{self, KeyNumber, WriteNumber};
 use crate::history::Setting;
 use crate::item::{Condition, Content, Field, WriteKind};
+use crate::plan::Plan;
 
 /// Bytes of padding of an item that a batch puts.
 const PADDING_IN_BATCH: usize = 20;
 
 impl Ask {
     /// The operation and the body that asks for it.
-    pub(super) fn body(self, views: u64) -> (Operation, Value) {
+    pub(super) fn body(self, plan: &Plan) -> (Operation, Value) {
         match self {
-            Self::Write(writing) => writing.body(),
+            Self::Write(writing) => writing.body(plan),
             Self::Get { name, key, consistent } => {
                 let body = json!({
                     "TableName": table_name(name),
@@ -30,7 +31,7 @@ impl Ask {
                     if kind == WriteKind::Erase {
                         json!({ "DeleteRequest": { "Key": kind_of(name).attributes(key) } })
                     } else {
-                        let item = put_item(name, key, number, PADDING_IN_BATCH);
+                        let item = put_item(plan, name, key, number, PADDING_IN_BATCH);
                         json!({ "PutRequest": { "Item": item } })
                     }
                 });
@@ -83,6 +84,7 @@ impl Ask {
                     "KeySchema": schema,
                     "LocalSecondaryIndexes": kind_of(name).local_indexes(),
                     "GlobalSecondaryIndexes": indexed.then(content::global_indexes),
+                    "VectorIndexes": plan.features.has_vectors.then(content::vector_indexes),
                     "BillingMode": "PAY_PER_REQUEST",
                 });
                 (Operation::CreateTable, body)
@@ -91,7 +93,7 @@ impl Ask {
                 (Operation::DeleteTable, json!({ "TableName": table_name(name) }))
             }
             Self::Update { name, setting } => {
-                let (view, name) = (content::view_of(name, views), table_name(name));
+                let (view, name) = (content::view_of(name, plan.views), table_name(name));
                 let body = match setting {
                     Setting::Expiring => {
                         let specification =
@@ -133,19 +135,20 @@ impl Ask {
     }
 }
 
-fn put_item(name: u64, key: KeyNumber, number: WriteNumber, padding: usize) -> Value {
+fn put_item(plan: &Plan, name: u64, key: KeyNumber, number: WriteNumber, padding: usize) -> Value {
     let content = Content { put: Some(number), ..Content::default() };
-    content::item(kind_of(name), key, content, padding)
+    let item = content::item(kind_of(name), key, content, padding);
+    if plan.features.has_vectors { content::with_vector(item, number) } else { item }
 }
 
 impl Writing {
-    fn body(self) -> (Operation, Value) {
+    fn body(self, plan: &Plan) -> (Operation, Value) {
         let mut members = Map::new();
         let mut values = Map::new();
         members.insert("TableName".to_owned(), json!(table_name(self.name)));
         let operation = match self.kind {
             WriteKind::Put => {
-                let item = put_item(self.name, self.key, self.number, self.padding);
+                let item = put_item(plan, self.name, self.key, self.number, self.padding);
                 members.insert("Item".to_owned(), item);
                 Operation::PutItem
             }

@@ -14,12 +14,12 @@ use crate::violation::Violation;
 
 const NAME: &str = "global_indexes";
 
-/// Compares all indexes with their tables. Returns how many entries there are.
-///
-/// # Errors
-/// The first violation.
-pub fn hold(sites: &[Site<'_>]) -> Result<u64, Violation> {
-    let mut all: BTreeMap<TableId, BTreeMap<Location, Item>> = BTreeMap::new();
+/// The items of each table, and the entries of each index.
+pub(super) type Items = BTreeMap<TableId, BTreeMap<Location, Item>>;
+
+/// Those that are stored at rest.
+pub(super) fn items(sites: &[Site<'_>]) -> Result<Items, Violation> {
+    let mut all = Items::new();
     let mut seen: BTreeSet<PartitionId> = BTreeSet::new();
     for (_, picture, engine) in sites {
         // All replicas of a partition hold the same by now.
@@ -38,6 +38,15 @@ pub fn hold(sites: &[Site<'_>]) -> Result<u64, Violation> {
         }
         seen.extend(picture.replicas.keys());
     }
+    Ok(all)
+}
+
+/// Compares all indexes with their tables. Returns how many entries there are.
+///
+/// # Errors
+/// The first violation.
+pub fn hold(sites: &[Site<'_>]) -> Result<u64, Violation> {
+    let all = items(sites)?;
     let Some((_, picture, _)) = sites.first() else { return Ok(0) };
     let (nothing, mut count) = (BTreeMap::new(), 0);
     for table in picture.catalog.tables() {

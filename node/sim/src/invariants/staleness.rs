@@ -2,7 +2,7 @@
 //! between [`OLDEST`] before its call and its answer, in an order that explains everything else that clients
 //! saw: it might as well be a strongly consistent read that was called earlier. And no replica would answer one
 //! that lacks what a leader showed longer ago, whether it is asked or not. None would answer a consistent read that lacks anything.
-//! No leader vouches for a follower once another one leads.
+//! No leader vouches for a follower once another one leads, or names a read index while a follower can show more than it has applied.
 //!
 //! That holds whichever node answers, whatever clocks do and whichever was stopped or cut off meanwhile.
 //!
@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stator_model::{LogIndex, NodeId, PartitionId};
+use stator_model::{KeyHash, LogIndex, NodeId, PartitionId};
 use stator_replica::{PeerMessage, Published, ReadPoint, STALENESS};
 
 use crate::history::{Get, History, Register, RegisterHistory};
@@ -68,6 +68,8 @@ fn reads_hold(
 #[derive(Default)]
 pub struct Watch {
     shown: BTreeMap<PartitionId, Vec<(u64, LogIndex)>>,
+    /// The most that any replica of each partition has applied.
+    furthest: BTreeMap<PartitionId, LogIndex>,
     /// The highest term in which each group has had a heartbeat.
     terms: BTreeMap<u64, u64>,
 }
@@ -117,6 +119,17 @@ impl Watch {
                     )
                 })?;
             }
+            let furthest = self.furthest.entry(*partition).or_insert(applied);
+            *furthest = applied.max(*furthest);
+            ensure(
+                applied == *furthest || handle.read_index(KeyHash(0), now).is_none(),
+                NAME,
+                || {
+                    format!(
+                        "{node} names a read index of {partition} at {applied}, and a follower is at {furthest}"
+                    )
+                },
+            )?;
             if handle.is_serving() && shown.last().is_none_or(|(_, index)| *index < applied) {
                 shown.push((time, applied));
             }

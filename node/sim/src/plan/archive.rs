@@ -5,7 +5,7 @@ use std::time::Duration;
 use stator_archive::Sizes;
 use stator_replica::LONGEST_ENTRY;
 
-use super::Plan;
+use super::{Features, Plan};
 use crate::random::Random;
 
 /// How tables are archived in a run.
@@ -64,7 +64,9 @@ impl Plan {
         let plan = Self { formed: true, names: 1, clients: 0, splits: None, ..Self::plain(seed) };
         let plan = plan.with_archive(1, &mut Random::new(seed ^ ARCHIVED).fork());
         let long = |it| ArchivePlan { changes_kept: None, days: Some(days), ..it };
-        Self { archive: plan.archive.map(long), clock_jumps: false, ..plan }
+        // Their tasks would wake many times in each second.
+        let features = Features { switches_class: false, has_vectors: false, ..plan.features };
+        Self { archive: plan.archive.map(long), clock_jumps: false, features, ..plan }
     }
 
     /// `pace`: how many times more steps the same takes than on one node.

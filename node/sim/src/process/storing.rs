@@ -7,7 +7,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use stator_model::NodeId;
 use stator_replica::{Applied, ApplyTask, Event, Gathered, Pace};
-use stator_store::Engine;
 
 use super::{Death, Persist, Process, failed};
 use crate::invariants::Watch;
@@ -73,7 +72,7 @@ impl Process {
             pieces.push(piece);
             true
         };
-        let sent = order.send(&self.engine, PIECE_BYTES, put);
+        let sent = order.send(self.engine(), PIECE_BYTES, put);
         let whole = sent.map_err(|error| failed("read a snapshot", &error))?;
         self.streams.push((order.node(), pieces));
         self.events.push_back(order.sent(whole));
@@ -105,7 +104,7 @@ impl Process {
             }
             Persist::Taken(applied) => {
                 self.reach(Moment::BeforePersist)?;
-                self.engine.persist().map_err(|error| failed("sync the store", &error))?;
+                self.engine().persist().map_err(|error| failed("sync the store", &error))?;
                 self.reach(Moment::AfterPersist)?;
                 self.persist = Persist::Synced(applied);
             }
@@ -122,13 +121,14 @@ impl Process {
         let Some((tablets, parts)) = self.sweeps.pop_front() else { return Ok(()) };
         self.reach(Moment::BeforeDrop)?;
         for part in parts {
-            let left = part.step(&self.engine).map_err(|error| failed("clear a tablet", &error))?;
+            let left =
+                part.step(self.engine()).map_err(|error| failed("clear a tablet", &error))?;
             self.sweeps.extend(left.map(|left| (Vec::new(), vec![left])));
         }
         for (_, parts) in &mut self.sweeps {
             parts.retain(|part| !tablets.contains(&part.tablet()));
         }
-        self.engine.drop_tablets(&tablets).map_err(|error| failed("drop tablets", &error))?;
+        self.engine().drop_tablets(&tablets).map_err(|error| failed("drop tablets", &error))?;
         self.reach(Moment::AfterDrop)
     }
 }

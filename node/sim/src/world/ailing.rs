@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use stator_catalog::REPLICAS;
 use stator_coordinator::{members, scrub};
-use stator_replica::ReplicaHandle;
+use stator_replica::{Damage, ReplicaHandle};
 
 use super::World;
 
@@ -30,7 +30,7 @@ impl World<'_> {
                 at + 1,
                 handle.partition()
             ));
-            handle.mark_damaged();
+            handle.mark_damaged(Damage::Lasting);
             self.summary.damaged += 1;
         }
         Some(())

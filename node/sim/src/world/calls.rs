@@ -78,7 +78,7 @@ impl World<'_> {
             None => {
                 let missed = self.last_error == Some(ErrorCode::ResourceNotFoundException);
                 let (times, of, most) = if self.has_peers() { (3, 4, 600) } else { (1, 4, 50) };
-                let pauses = self.random.chance(times, of);
+                let pauses = self.random.chance(times, of) && !self.plan.is_racing;
                 let pause = if pauses { self.random.below(most) } else { 0 };
                 if let Some(client) = self.clients.get_mut(at) {
                     client.asks_at = self.time + pause;
@@ -136,6 +136,7 @@ impl World<'_> {
         self.trace.note(format_args!("{} {ask:?} of {called} gets {verdict}", self.moment));
         self.last_error = result.as_ref().err().map(ApiError::code);
         self.summary.followed += u64::from(flight.about.followed);
+        self.summary.followed_consistently += u64::from(flight.about.followed_consistently);
         let at = (ask, called, self.moment);
         // A node knows of tables what it has applied of the catalog.
         let may_lag = self.has_peers() && !self.at_rest;

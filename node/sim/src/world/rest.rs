@@ -64,6 +64,7 @@ impl World<'_> {
         self.history.lasting = lasting.collect();
         self.read_everything()?;
         self.read_lists()?;
+        self.search_everything()?;
         self.settle()?;
         self.check_at_rest()?;
         self.at_rest = false;
@@ -148,12 +149,7 @@ impl World<'_> {
 
     pub(super) fn sites(&self) -> Vec<agreement::Site<'_>> {
         let running = self.nodes.iter().filter_map(|node| Some((node, node.process.as_ref()?)));
-        running
-            .map(|(node, process)| {
-                let engine: &dyn stator_store::Engine = &node.engine;
-                (node.id, &process.picture, engine)
-            })
-            .collect()
+        running.map(|(node, process)| (node.id, &process.picture, process.engine())).collect()
     }
 
     fn is_settled(&self) -> bool {
@@ -308,10 +304,11 @@ impl World<'_> {
         change_log::hold(&self.sites(), self.forgotten())?;
         for node in &self.nodes {
             let Some(process) = &node.process else { continue };
-            statistics::hold(node.id, &process.picture, &node.engine)?;
-            local_indexes::hold(&process.picture, &node.engine)?;
-            expiry::hold(&process.picture, &node.engine, node.now(self.time).wall)?;
-            garbage::hold(node.id, &process.picture, &node.engine)?;
+            statistics::hold(node.id, &process.picture, process.engine())?;
+            local_indexes::hold(&process.picture, process.engine())?;
+            expiry::hold(&process.picture, process.engine(), node.now(self.time).wall)?;
+            garbage::hold(node.id, &process.picture, process.engine())?;
+            self.summary.compressed += process.store.compressed_items().unwrap_or_default();
             let (kept, files) = (process.kept_bytes(), node.log_bytes());
             log_size::hold(kept, files, self.plan.segment_bytes, node.watch.largest())?;
         }

@@ -15,8 +15,14 @@ pub struct Summary {
     pub answered: u64,
     /// Requests of which it is not known what became.
     pub unknown: u64,
-    /// Requests of which the node that was asked answered a part without leading.
+    /// Eventually consistent reads of which a follower answered a part.
     pub followed: u64,
+    /// Consistent reads of which one did.
+    pub followed_consistently: u64,
+    /// Items that were compressed at rest, on all nodes.
+    pub compressed: u64,
+    /// Items that searches found at rest.
+    pub searched: u64,
     /// Updates among those that were answered with success.
     pub updated: u64,
     /// Items of which it could not be decided in time whether an order explains the answers.

@@ -146,15 +146,15 @@ impl World<'_> {
         }
         if has_changed && process.picture.ready && !was_ready {
             node.watch.ready(&process.picture)?;
-            local_indexes::hold(&process.picture, &node.engine)?;
-            change_log::hold(&[(node.id, &process.picture, &node.engine)], forgotten)?;
+            local_indexes::hold(&process.picture, process.engine())?;
+            change_log::hold(&[(node.id, &process.picture, process.engine())], forgotten)?;
         }
         if has_peers {
             self.staleness.look(node.id, &process.picture, (self.time, now.running))?;
         }
         if has_changed {
             self.log.look(&process.picture.catalog);
-            change_log::children_record(&process.picture, &node.engine)?;
+            change_log::children_record(&process.picture, process.engine())?;
         }
         if let Some(archived) = &mut self.archived {
             archived.watch.committed(node.watch.take_item_writes())?;
@@ -180,6 +180,7 @@ impl World<'_> {
             self.keep_up(at);
         }
         if actor == Actor::Upkeep {
+            self.switch_class(at);
             self.end_abandoned(at);
         }
         if has_changed {

@@ -29,12 +29,15 @@ fn clusters_find_nothing() {
     let minutes = begun.elapsed().as_secs_f64() / 60.0;
     let hours = std::time::Duration::from_millis(total.millis).as_secs_f64() / 3600.0;
     println!(
-        "evidence: simulated clusters seeds={seeds} splits={} answered={} steps={} followed={} unknown={} refused={} \
+        "evidence: simulated clusters seeds={seeds} splits={} answered={} steps={} followed={} followed_consistently={} compressed={} searched={} unknown={} refused={} \
          undecided={} terms={} snapshots={} joined={} away={} expired={} entries={} held_up={} simulated_hours={hours:.1} hours_a_minute={:.1} violations=0",
         total.splits,
         total.answered,
         total.steps,
         total.followed,
+        total.followed_consistently,
+        total.compressed,
+        total.searched,
         total.unknown,
         total.refused,
         total.undecided,
@@ -54,7 +57,8 @@ fn clusters_find_nothing() {
 /// The seeds together must have done everything.
 fn assert_busy(cases: u64, total: &Summary) {
     assert!(total.answered > cases * 20, "{total:#?}");
-    assert!(total.followed > cases / 2, "{total:#?}");
+    assert!(total.followed > cases / 2 && total.followed_consistently > cases / 5, "{total:#?}");
+    assert!(total.compressed > cases / 10 && total.searched > cases / 10, "{total:#?}");
     assert!(total.terms > cases * 3 && total.snapshots > cases / 5, "{total:#?}");
     assert!(total.joined > cases / 10 && total.splits > cases / 2, "{total:#?}");
     assert!(total.away > cases / 10 && total.expired > cases / 8, "{total:#?}");

@@ -18,6 +18,9 @@ fn add(sum: &mut Summary, one: &Summary) {
     sum.answered += one.answered;
     sum.unknown += one.unknown;
     sum.followed += one.followed;
+    sum.followed_consistently += one.followed_consistently;
+    sum.compressed += one.compressed;
+    sum.searched += one.searched;
     sum.updated += one.updated;
     sum.refused += one.refused;
     sum.held_up += one.held_up;
@@ -143,6 +146,7 @@ fn assert_busy(cases: u64, total: &Summary) {
     assert!(total.unknown > cases, "{total:#?}");
     assert!(total.undecided <= cases / 1000, "{total:#?}");
     assert!(total.updated > cases && total.refused > cases / 2, "{total:#?}");
+    assert!(total.compressed > cases / 20 && total.searched > cases / 20, "{total:#?}");
     assert!(total.aimed > cases, "{total:#?}");
     assert!(total.skipped > cases && total.fell_behind > cases / 20, "{total:#?}");
     let deaths: &BTreeMap<String, u64> = &total.deaths;
