@@ -14,10 +14,13 @@
 //! shows. A local index sorts each writer's items by the number of their last write: it is read as well, and
 //! must hold an entry of each item that was found, of the same write, and no other.
 //!
+//! By the seed, the disk is encrypted, and tables change their class and have a vector index ([`ballast`]).
+//!
 //! A write that was under way at the kill is unknown: it may be there or not, and from the first read
 //! after the restart on it is one of the two for good. The seed decides what is written and about when
 //! the process dies, not how the system schedules it: a seed that failed is worth many runs.
 
+mod ballast;
 mod churn;
 mod content;
 mod hot;
@@ -29,15 +32,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stator_e2e::client::{client, make_indexed_table};
+use stator_e2e::features::Features;
 use stator_e2e::random::{Random, seed};
 use stator_e2e::run::{evidence, kills};
 use stator_e2e::site::{Node, Site};
+use stator_e2e::stores::Database;
 use tokio::task::JoinSet;
 
+use ballast::Ballast;
 use churn::Churn;
 use hot::Hot;
 use trigger::Trigger;
 use writer::Writer;
+
+use crate::encryption::keys;
 
 /// How often the process is killed by default.
 const KILLS: u64 = 25;
@@ -50,7 +58,11 @@ const TABLES: u32 = 3;
 async fn kill_nine_loses_invents_and_tears_nothing() {
     let seed = seed();
     println!("STATOR_SEED={seed}");
-    let site = Site::new();
+    let (_keys, encryption) = keys();
+    let site = match Features::of(seed).is_encrypted {
+        true => Database::serve(&encryption).await.stop().await,
+        false => Site::new(),
+    };
     let mut run = Run::new(seed);
     run.make_tables(&site).await;
     for _ in 0..kills(KILLS) {
@@ -70,6 +82,7 @@ struct Run {
     writers: Vec<Writer>,
     hot: Vec<Hot>,
     churn: Churn,
+    ballast: Vec<Ballast>,
     kills: u64,
     recoveries_killed: u64,
     compared: u64,
@@ -81,7 +94,9 @@ impl Run {
         let writers = (0..WRITERS).map(|id| Writer::new(id, id % TABLES, random.fork())).collect();
         let hot = (0..TABLES).map(Hot::new).collect();
         let churn = Churn::new(random.fork());
-        Self { random, writers, hot, churn, kills: 0, recoveries_killed: 0, compared: 0 }
+        let ballast = |table| Ballast::new(table_name(table), Features::of(seed), random.fork());
+        let ballast = (0..TABLES).map(ballast).collect();
+        Self { random, writers, hot, churn, ballast, kills: 0, recoveries_killed: 0, compared: 0 }
     }
 
     async fn make_tables(&self, site: &Site) {
@@ -90,11 +105,17 @@ impl Run {
         for number in 0..TABLES {
             make_indexed_table(&client, &table_name(number), &content::schema()).await;
         }
+        for ballast in &self.ballast {
+            ballast.set_up(&node).await;
+        }
         node.kill().await;
     }
 
     async fn round(&mut self, site: &Site) {
         let node = site.start().await;
+        for ballast in &mut self.ballast {
+            ballast.change(&node).await;
+        }
         self.load_and_kill(node).await;
         self.kills += 1;
         if self.kills.is_multiple_of(3) {
@@ -155,6 +176,9 @@ impl Run {
         for hot in &mut self.hot {
             hot.compare(&client, &mut self.writers, &mut defects).await;
             self.compared += 1;
+        }
+        for ballast in &self.ballast {
+            self.compared += ballast.compare(node, &mut defects).await;
         }
         self.compared += self.churn.compare(&client, &mut defects).await;
         assert!(defects.is_empty(), "after kill {}:\n{}", self.kills, defects.join("\n"));

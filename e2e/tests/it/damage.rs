@@ -13,7 +13,7 @@
 //! | variable | what it does |
 //! |---|---|
 //! | `STATOR_CASES` | above 1: harm all files, not one of each kind |
-//! | `STATOR_SEED` | decides the load, the files, and where they are harmed |
+//! | `STATOR_SEED` | decides the load, its features, the files, and where they are harmed |
 //! | `STATOR_SPECIMEN` | a filled directory (a failure keeps its own) to harm instead of filling one |
 //! | `STATOR_HARM` | only the cases whose name contains this, as `flip store/0.jnl` |
 

@@ -11,7 +11,7 @@
 //! | variable | what it does |
 //! |---|---|
 //! | `STATOR_CUTS` | how many cuts, 100 by default |
-//! | `STATOR_SEED` | decides the load, the cuts, and what each image holds |
+//! | `STATOR_SEED` | decides the load, its features, the cuts, and what each image holds |
 //! | `STATOR_TRACE` | a recorded run (a failure keeps its own) to cut instead of recording one |
 //! | `STATOR_CUT` | the one cut to make; the image is kept and its path printed |
 

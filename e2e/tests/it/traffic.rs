@@ -5,6 +5,7 @@
 //! every key of a node and holds it against that history.
 
 pub(crate) mod compare;
+mod encrypted;
 pub(crate) mod history;
 pub(crate) mod load;
 pub(crate) mod process;

@@ -31,6 +31,10 @@ pub(crate) enum Kind {
     /// A table in the keyspace that holds the names of the others.
     MetaTable,
     Table,
+    /// A data key. Only an encrypted directory has any.
+    DataKey,
+    /// What a node has promised while its cluster formed. `dev` has none.
+    Standing,
     /// What a kill left of a file that was being written. Not always there.
     Leftover,
 }
@@ -75,6 +79,8 @@ pub(crate) fn kind(directory: &Path, path: &str, files: &[String]) -> Kind {
         ["LOCK"] => Kind::Lock,
         ["IDENTITY"] => Kind::Identity,
         ["FORMING"] => Kind::Forming,
+        ["STANDING"] => Kind::Standing,
+        ["keys", _] => Kind::DataKey,
         ["log", "HORIZON"] => Kind::Horizon,
         ["log", name] if name.starts_with("spare-") => Kind::Spare,
         ["log", name] if name.ends_with(".log") && last(".log") => Kind::LastSegment,

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use stator_e2e::features::Features;
 use stator_e2e::random::Random;
 use stator_e2e::wait::eventually;
 use tempfile::TempDir;
@@ -45,8 +46,8 @@ impl Specimen {
         let folder = tempfile::Builder::new().prefix("stator-damage-").tempdir();
         let folder = folder.expect("there is room");
         let path = folder.path().canonicalize().expect("it is there");
-        let mut load = Load::new(Random::new(seed), path.join("no-trace"));
-        let node = start(&path).await;
+        let mut load = Load::new(Random::new(seed), Features::of(seed), path.join("no-trace"));
+        let node = start(&path, &load).await;
         load.run(node.address, OLDER_AFTER).await;
         assert!(node.stop().await.success(), "it ends with success");
         copy(&path.join("data"), &path.join("older"));
@@ -129,7 +130,8 @@ impl Specimen {
         let whole = self.path.join("check");
         copy(&self.data(), &whole);
         let log = self.path.join("check.log");
-        let node = Process::start(&whole, &log, &[]).await.expect("it starts");
+        let node =
+            Process::start(&whole, &log, self.history.features, &[]).await.expect("it starts");
         let mut connection = Connection::open(node.address).await.expect("it serves");
         let found = compare(&mut connection, &self.history, u64::MAX).await.expect("it serves");
         node.kill().await;
@@ -141,7 +143,7 @@ impl Specimen {
 
 /// Writes until two segments and two journals are there, and keeps what the kill leaves.
 async fn fill(path: &Path, load: &mut Load) {
-    let node = start(path).await;
+    let node = start(path, load).await;
     let address = node.address;
     let watch = async {
         let data = path.join("data");
@@ -151,7 +153,7 @@ async fn fill(path: &Path, load: &mut Load) {
     };
     tokio::join!(load.run(address, u64::MAX), watch);
     // The batch that was written last is the one that nothing vouches for yet: a start does.
-    let node = start(path).await;
+    let node = start(path, load).await;
     node.kill().await;
     let whole = path.join("whole");
     if whole.exists() {
@@ -160,8 +162,9 @@ async fn fill(path: &Path, load: &mut Load) {
     copy(&path.join("data"), &whole);
 }
 
-async fn start(path: &Path) -> Process {
-    let started = Process::start(&path.join("data"), &path.join("stderr.log"), &[]).await;
+async fn start(path: &Path, load: &Load) -> Process {
+    let (data, log) = (path.join("data"), path.join("stderr.log"));
+    let started = Process::start(&data, &log, load.features(), &[]).await;
     started.unwrap_or_else(|refusal| panic!("{refusal}"))
 }
 

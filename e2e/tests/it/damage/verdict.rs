@@ -13,6 +13,8 @@ use crate::traffic::{Connection, Process, compare};
 
 /// A refusal says to do one of these.
 const ADVICE: [&str; 3] = ["restore", "rebuild", "put back"];
+/// What is said of data whose key is gone.
+const UNDECRYPTABLE: &str = "cannot be decrypted";
 
 /// What came of a damage.
 #[derive(Debug)]
@@ -51,7 +53,7 @@ pub(crate) async fn judge(specimen: &Specimen, case: &Case) -> Outcome {
     let (data, log) = (path.join("data"), path.join("stderr.log"));
     copy(&specimen.data(), &data);
     let done = case.apply(&data, &specimen.older());
-    let mut outcome = match Process::start(&data, &log, &[]).await {
+    let mut outcome = match Process::start(&data, &log, specimen.history.features, &[]).await {
         Err(refusal) => refused(case, &data, &refusal).into(),
         Ok(process) => served(specimen, case, process, &data, &log).await,
     };
@@ -93,6 +95,8 @@ fn names(case: &Case, data: &Path, text: &str) -> bool {
         (Kind::Identity, Harm::Remove) => {
             text.contains(&format!("{} holds", data.display())) && text.contains("IDENTITY")
         }
+        // A sealed value has the id of its key, and not the name of the file.
+        (Kind::DataKey, Harm::Remove) => text.contains(UNDECRYPTABLE),
         // Which of the two is wrong cannot be known: they do not fit each other.
         (Kind::Current, _) => {
             let is_older =
@@ -137,7 +141,9 @@ async fn served(
     let status = if failed { process.gone().await } else { process.kill().await };
     let text = fs::read_to_string(log).unwrap_or_default();
     let file = data.join(&case.path).display().to_string();
-    let is_logged = text.lines().any(|line| line.contains(" ERROR ") && line.contains(&file));
+    let is_keyless = (case.kind, case.harm) == (Kind::DataKey, Harm::Remove);
+    let cause = if is_keyless { UNDECRYPTABLE } else { &file };
+    let is_logged = text.lines().any(|line| line.contains(" ERROR ") && line.contains(cause));
     let found = match compared {
         Ok(found) => found,
         Err(_) if is_logged && status.is_some_and(|status| !status.success()) => {

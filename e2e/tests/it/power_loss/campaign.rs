@@ -321,7 +321,7 @@ impl Check {
             }
         }
         let log = self.folder.join("stderr.log");
-        let process = match Process::start(&data, &log, &[]).await {
+        let process = match Process::start(&data, &log, self.history.features, &[]).await {
             Ok(process) => process,
             Err(refusal) => return (self, vec![refusal.to_string()]),
         };
@@ -341,7 +341,9 @@ impl Check {
         let before = Disk::holding(&self.tracing.directory);
         let environment = self.interposer.environment(&self.tracing);
         let log = self.folder.join("first.log");
-        let process = Process::start(&self.tracing.directory, &log, &environment).await;
+        let process =
+            Process::start(&self.tracing.directory, &log, self.history.features, &environment)
+                .await;
         let process = process.map_err(|refusal| refusal.to_string())?;
         process.stop().await;
         let trace = Trace::new(fs::read(&self.tracing.trace).expect("it was traced"));

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::Duration;
 
+use stator_e2e::features::Features;
 use stator_e2e::power_loss::{Disk, Faults, Interposer, Trace, Tracing};
 use stator_e2e::random::Random;
 use stator_e2e::wait::eventually;
@@ -74,7 +75,7 @@ impl Run {
         let mut random = Random::new(seed);
         let interposer = Interposer::build(&path);
         let (data, trace) = (path.join("data"), path.join("trace"));
-        let mut load = Load::new(random.fork(), trace.clone());
+        let mut load = Load::new(random.fork(), Features::of(seed), trace.clone());
         for life in size.lives(&mut random) {
             let kill_after = life.kill_after;
             let tracing = Tracing { directory: data.clone(), trace: trace.clone(), kill_after };
@@ -108,7 +109,7 @@ impl Run {
 /// Runs one process until it dies or has done enough.
 async fn live(path: &Path, environment: &[(&'static str, PathBuf)], life: Life, load: &mut Load) {
     let log = path.join("stderr.log");
-    match Process::start(&path.join("data"), &log, environment).await {
+    match Process::start(&path.join("data"), &log, load.features(), environment).await {
         Ok(process) => {
             load.run(process.address, life.bytes).await;
             if load.died() {

@@ -6,9 +6,10 @@ use std::io;
 use std::time::Duration;
 
 use serde_json::Value as Json;
+use stator_e2e::features;
 
 use super::history::{Allowed, History, Presence, value};
-use super::load::{INDEX, key_members, partition, status};
+use super::load::{COLD, INDEX, key_members, partition, status};
 use super::wire::Connection;
 
 /// How often, and how many times, to check whether a table is usable.
@@ -80,6 +81,9 @@ pub(crate) async fn compare(
         }
     }
     for ((table, partition), numbers) in collections {
+        if table == COLD && history.features.has_vectors {
+            comparison.note_search(connection, &numbers).await?;
+        }
         let found = entries(connection, table, partition).await?;
         comparison.note_entries(&format!("{table} {partition}"), &numbers, found);
     }
@@ -119,6 +123,33 @@ impl Comparison {
                 None
             }
         }
+    }
+
+    /// Waits until the vector index has the items of the cold table. If it cannot get them, that counts as a read that fails.
+    async fn note_search(
+        &mut self,
+        connection: &mut Connection,
+        numbers: &Numbers<'_>,
+    ) -> io::Result<()> {
+        let Some(numbers) = numbers.values().copied().collect::<Option<Vec<_>>>() else {
+            return Ok(());
+        };
+        let (search, mut found) = (features::search(COLD).to_string(), String::new());
+        for _ in 0..LOOKS {
+            let answer = connection.call("SearchVectors", &search).await?;
+            if features::finds(&answer.json(), numbers.iter().copied().filter(|number| *number > 0))
+            {
+                return Ok(());
+            }
+            found = answer.body;
+            if answer.status == 500 {
+                break;
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+        self.errors += 1;
+        self.error.get_or_insert(format!("a search finds {found:.300}"));
+        Ok(())
     }
 
     /// Compares the entries of a collection with its items.

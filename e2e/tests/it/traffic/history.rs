@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use stator_e2e::features::Features;
 use stator_e2e::random::Random;
 
 /// A request. It was sent after the trace had reached one length, and acknowledged before it had
@@ -38,6 +39,7 @@ pub(crate) struct Put {
 /// All of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct History {
+    pub(crate) features: Features,
     pub(crate) tables: Vec<TableLife>,
     pub(crate) puts: Vec<Put>,
 }
@@ -116,7 +118,8 @@ impl History {
         let puts = self.puts.iter().map(|put| {
             format!("put {} {} {} {}\n", put.table, put.key, put.number, span(Some(put.span)))
         });
-        tables.chain(puts).collect()
+        let features = format!("features {}\n", self.features.seed());
+        [features].into_iter().chain(tables).chain(puts).collect()
     }
 
     pub(crate) fn from_text(text: &str) -> Self {
@@ -129,7 +132,9 @@ impl History {
             let mut fields = line.split(' ');
             let mut text = || fields.next().expect("a line has all its fields");
             let (kind, name) = (text(), text().to_owned());
-            if kind == "table" {
+            if kind == "features" {
+                history.features = Features::of(name.parse().expect("a number"));
+            } else if kind == "table" {
                 let (created, deleted) = (span(text(), text()), span(text(), text()));
                 history.tables.push(TableLife { name, created, deleted });
             } else {
@@ -179,7 +184,7 @@ mod tests {
     #[test]
     fn what_may_be_found_lies_between_the_last_acknowledged_and_the_last_sent() {
         let puts = vec![put(1, 10, Some(20)), put(2, 30, Some(40)), put(3, 50, None)];
-        let history = History { tables: Vec::new(), puts };
+        let history = History { puts, ..History::default() };
         assert_eq!(numbers(&history, 9), (0, vec![]));
         assert_eq!(numbers(&history, 15), (0, vec![1]));
         assert_eq!(numbers(&history, 35), (1, vec![1, 2]));
@@ -209,7 +214,7 @@ mod tests {
         let created = Some(Span { sent: 1, acknowledged: Some(2) });
         let table = TableLife { name: "t".to_owned(), created, deleted: None };
         let puts = vec![put(1, 10, Some(20)), put(2, 30, None)];
-        let history = History { tables: vec![table], puts };
+        let history = History { features: Features::of(5), tables: vec![table], puts };
         assert_eq!(History::from_text(&history.to_text()), history);
     }
 }

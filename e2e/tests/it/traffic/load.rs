@@ -1,6 +1,6 @@
 //! Clients that write until the node is killed, or enough bytes are written.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::net::SocketAddr;
@@ -9,6 +9,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use serde_json::json;
+use stator_e2e::features::{self, Features};
 use stator_e2e::random::Random;
 use stator_e2e::wait::eventually;
 use tokio::task::JoinSet;
@@ -22,6 +24,12 @@ const TABLES: usize = 3;
 
 /// How many keys a writer owns: few, so that most writes replace one.
 const KEYS: u64 = 12;
+
+/// The table that has the run's features. It has a writer of its own, with enough items for a dictionary.
+pub(crate) const COLD: &str = "cold";
+const COLD_KEYS: u64 = 160;
+/// Of so many writes, it is plain for the first quarter.
+const CLASS_CYCLE: u64 = 400;
 
 /// How many tables one process makes and drops, at most.
 const PASSING_TABLES: u64 = 16;
@@ -37,6 +45,7 @@ const TABLE_LIMIT: Duration = Duration::from_secs(60);
 #[derive(Debug)]
 struct Shared {
     trace: PathBuf,
+    features: Features,
     history: Mutex<History>,
     bytes: AtomicU64,
     died: AtomicBool,
@@ -67,20 +76,29 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    pub(crate) fn new(mut random: Random, trace: PathBuf) -> Self {
-        let writers = (0..WRITERS)
-            .map(|id| {
-                let (table, random) = (table(id % TABLES), random.fork());
-                Writer { id, table, random, last: 0, perhaps: BTreeMap::new() }
-            })
-            .collect();
+    pub(crate) fn new(mut random: Random, features: Features, trace: PathBuf) -> Self {
+        let tables = (0..WRITERS).map(|id| table(id % TABLES));
+        let cold = (features.switches_class || features.has_vectors).then(|| COLD.to_owned());
+        let writer = |(id, table)| Writer {
+            id,
+            table,
+            random: random.fork(),
+            last: 0,
+            perhaps: BTreeMap::new(),
+        };
+        let writers = tables.chain(cold).enumerate().map(writer).collect();
         let shared = Shared {
             trace,
-            history: Mutex::default(),
+            features,
+            history: Mutex::new(History { features, ..History::default() }),
             bytes: AtomicU64::new(0),
             died: AtomicBool::new(false),
         };
         Self { random, shared: Arc::new(shared), writers, passing: 0 }
+    }
+
+    pub(crate) fn features(&self) -> Features {
+        self.shared.features
     }
 
     /// Whether the last process ended without being killed.
@@ -98,8 +116,8 @@ impl Load {
         self.shared.died.store(false, Ordering::SeqCst);
         let ready = async {
             let mut connection = Connection::open(address).await?;
-            for number in 0..TABLES {
-                create_table(&self.shared, &mut connection, &table(number)).await?;
+            for table in self.writers.iter().map(|writer| &writer.table).collect::<BTreeSet<_>>() {
+                create_table(&self.shared, &mut connection, table).await?;
             }
             io::Result::Ok(())
         };
@@ -154,7 +172,18 @@ impl Writer {
         let mut connection = Connection::open(address).await?;
         while !shared.stopping(enough) {
             self.last += 1;
-            let key = format!("w{}-k{}", self.id, self.random.below(KEYS));
+            let is_cold = self.table == COLD;
+            let key = if is_cold { self.last % COLD_KEYS } else { self.random.below(KEYS) };
+            let key = format!("w{}-k{key}", self.id);
+            if is_cold
+                && shared.features.switches_class
+                && self.last.is_multiple_of(CLASS_CYCLE / 4)
+            {
+                let class = features::class(!self.last.is_multiple_of(CLASS_CYCLE));
+                let body = json!({"TableName": COLD, "TableClass": class}).to_string();
+                let answer = connection.call("UpdateTable", &body).await?;
+                assert_eq!(answer.status, 200, "{}", answer.body);
+            }
             let perhaps = self.perhaps.entry(key.clone()).or_insert_with(|| vec![0]);
             let before = perhaps.clone();
             perhaps.push(self.last);
@@ -180,8 +209,8 @@ pub(crate) fn key_members(key: &str) -> String {
 
 /// An item of the write of this number.
 fn item(key: &str, number: u64, value: &str) -> String {
-    let keys = key_members(key);
-    format!(r#"{{{keys},"n":{{"N":"{number}"}},"v":{{"S":"{value}"}}}}"#)
+    let (keys, at) = (key_members(key), features::vector(number));
+    format!(r#"{{{keys},"at":{at},"n":{{"N":"{number}"}},"v":{{"S":"{value}"}}}}"#)
 }
 
 /// The body of a PutItem.
@@ -210,10 +239,12 @@ fn write_body(
         0 => ("PutItem", put_body(table, key, number, value)),
         1 => {
             values.push(format!(r#"":v":{{"S":"{value}"}},":n":{{"N":"{number}"}}"#));
+            values.push(format!(r#"":at":{}"#, features::vector(number)));
             let body = format!(
-                r#"{{"TableName":"{table}","Key":{{{}}},
-                    "UpdateExpression":"SET v = :v, n = :n","ConditionExpression":"{expected}",
-                    "ExpressionAttributeValues":{{{}}}}}"#,
+                r##"{{"TableName":"{table}","Key":{{{}}},
+                    "UpdateExpression":"SET v = :v, n = :n, #at = :at","ConditionExpression":"{expected}",
+                    "ExpressionAttributeNames":{{"#at":"at"}},
+                    "ExpressionAttributeValues":{{{}}}}}"##,
                 key_members(key),
                 values.join(",")
             );
@@ -316,8 +347,10 @@ async fn create_table(shared: &Shared, connection: &mut Connection, name: &str) 
     shared.with(|history| {
         life(history, name).created.get_or_insert(Span { sent, acknowledged: None });
     });
+    let vectors =
+        json!((name == COLD && shared.features.has_vectors).then(|| [features::vector_index()]));
     let body = format!(
-        r#"{{"TableName":"{name}","BillingMode":"PAY_PER_REQUEST",
+        r#"{{"TableName":"{name}","BillingMode":"PAY_PER_REQUEST","VectorIndexes":{vectors},
             "AttributeDefinitions":[{{"AttributeName":"pk","AttributeType":"S"}},
                 {{"AttributeName":"sk","AttributeType":"S"}},
                 {{"AttributeName":"n","AttributeType":"N"}}],
@@ -367,7 +400,7 @@ pub(crate) async fn status(
         return Ok(None);
     }
     assert_eq!(answer.status, 200, "{}", answer.body);
-    let known = ["ACTIVE", "CREATING", "DELETING"];
-    let found = known.into_iter().find(|status| answer.body.contains(&format!("\"{status}\"")));
+    let is_so = |status: &&str| answer.body.contains(&format!(r#""TableStatus":"{status}""#));
+    let found = ["ACTIVE", "CREATING", "DELETING"].into_iter().find(is_so);
     Ok(Some(found.unwrap_or_else(|| panic!("no status in {}", answer.body))))
 }

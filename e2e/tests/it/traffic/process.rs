@@ -7,9 +7,12 @@ use std::path::{Path, PathBuf};
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
+use stator_e2e::features::Features;
 use stator_e2e::site::binary;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
+
+use super::encrypted::Member;
 
 const READY: &str = "stator-node listening on http://";
 
@@ -43,6 +46,7 @@ pub(crate) struct Process {
     child: Child,
     pub(crate) address: SocketAddr,
     log: PathBuf,
+    _member: Option<Member>,
 }
 
 impl Process {
@@ -50,12 +54,17 @@ impl Process {
     pub(crate) async fn start(
         data: &Path,
         log: &Path,
+        features: Features,
         environment: &[(&'static str, PathBuf)],
     ) -> Result<Self, Refusal> {
         let stderr = OpenOptions::new().create(true).append(true).open(log);
-        let mut child = Command::new(binary())
-            .args(["dev", "--listen", "127.0.0.1:0", "--data"])
-            .arg(data)
+        let member = features.is_encrypted.then(|| Member::new(data));
+        let mut command = Command::new(binary());
+        match &member {
+            Some(member) => command.args(["serve", "--config"]).arg(member.configuration()),
+            None => command.args(["dev", "--listen", "127.0.0.1:0", "--data"]).arg(data),
+        };
+        let mut child = command
             .envs(environment.iter().map(|(name, value)| (name, value)))
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
@@ -73,7 +82,12 @@ impl Process {
             None
         };
         match tokio::time::timeout(START_LIMIT, ready).await {
-            Ok(Some(address)) => Ok(Self { child, address, log: log.to_path_buf() }),
+            Ok(Some(address)) => {
+                if let Some(member) = &member {
+                    member.put_access_key().await;
+                }
+                Ok(Self { child, address, log: log.to_path_buf(), _member: member })
+            }
             Ok(None) => {
                 let status = child.wait().await.expect("our own child can be waited for");
                 Err(Refusal { status: Some(status), log: tail(log) })
