@@ -13,12 +13,15 @@ use std::time::Duration;
 
 use stator_e2e::cluster::Cluster;
 use stator_e2e::random::{Random, seed};
+use stator_e2e::read_paths::FollowerReads;
 use stator_e2e::run::evidence;
+use stator_e2e::wait::eventually;
 use tokio::process::Command;
 use tokio::task::JoinSet;
 
 use super::failures::{fail_in_turn, make_split_table, until_no_intent};
 use crate::clients::built;
+use crate::cluster::watch::LIMIT;
 use history::Kind;
 use process::{Process, Shared, TABLE};
 
@@ -42,7 +45,7 @@ async fn porcupine_finds_the_history_strictly_serializable_while_nodes_fail() {
     let mut cluster = Cluster::start(3).await;
     make_split_table(&cluster, TABLE, 4).await;
 
-    let shared = Arc::new(Shared::new());
+    let (shared, follower_reads) = (Arc::new(Shared::new()), FollowerReads::watch(&cluster));
     let process = |random: &mut Random| {
         Process::new(Arc::clone(&shared), cluster.client_in_turn(PATIENCE), random.fork())
     };
@@ -50,6 +53,9 @@ async fn porcupine_finds_the_history_strictly_serializable_while_nodes_fail() {
     let processes: JoinSet<()> = (0..PROCESSES).map(|_| process(&mut random).work()).collect();
     let failures = async {
         let failures = fail_in_turn(&mut cluster, &shared.watch, &mut random).await;
+        // Followers answer only GetItems that happen to come together.
+        let is_covered = async || (follower_reads.count() > 0).then_some(());
+        eventually("a follower to answer a read of this history", LIMIT, is_covered).await;
         shared.watch.end();
         failures
     };
@@ -69,6 +75,7 @@ async fn porcupine_finds_the_history_strictly_serializable_while_nodes_fail() {
             ("seed", &seed),
             ("failures", &failures),
             ("operations_ok", &shared.history.count(Kind::Ok)),
+            ("reads_at_followers", &follower_reads.count()),
             ("unknown", &shared.history.count(Kind::Info)),
             ("failed", &shared.history.count(Kind::Fail)),
             ("violations", &0),
