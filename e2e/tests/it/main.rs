@@ -49,6 +49,7 @@ mod table_settings;
 mod tables;
 mod throughput;
 mod time_to_live;
+mod together;
 mod tour;
 mod traffic;
 mod transactions;
