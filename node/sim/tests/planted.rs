@@ -31,7 +31,7 @@ them, never a release. `make planted` arms one after the other and runs the simu
 
 The last column names the run and its seed: a single node, a cluster, nodes that are forming a cluster, the units of a
 table, clusters in several regions, or a cluster with sidecars.
-`archived` runs have archived tables, `busy` runs also exports, imports and all periodic tasks, `ailing` runs damage, scrubs and balancing, `triggering` runs triggers, `racing` runs little but writes and consistent reads of one item, `contended` runs little but transactions, and `plain` runs no transactions.
+`archived` runs have archived tables, `busy` runs also exports, imports and all periodic tasks, `ailing` runs damage, scrubs and balancing, `triggering` runs triggers, `racing` runs little but writes and consistent reads of one item, `contended` runs little but transactions, and `plain` runs no transactions. A plain cluster also changes no class.
 `stopped` means that the node ended itself, by a check of its own, although nothing had failed; `panic` that an
 assertion in it did not hold; `replies` that a client got what cannot be; `forming` that there were two clusters, or
 none; `units` that a table got too many, or too few. Every other check is explained in the file of its name in
@@ -115,7 +115,11 @@ impl World {
             Self::ContendedNode => Some(Plan::contended(seed)),
             Self::ContendedCluster => Some(Plan::contended_cluster(seed)),
             Self::PlainNode => Some(Plan::plain(seed)),
-            Self::PlainCluster => Some(Plan::plain_cluster(seed)),
+            Self::PlainCluster => {
+                let mut plan = Plan::plain_cluster(seed);
+                plan.features.switches_class = false;
+                Some(plan)
+            }
             Self::ArchivedNode => Some(Plan::archived(seed)),
             Self::ArchivedCluster => Some(Plan::archived_cluster(seed)),
             Self::BusyNode => Some(Plan::busy(seed)),
