@@ -38,7 +38,8 @@ pub struct Node {
     pub identity: String,
     /// `host:port`.
     pub address: String,
-    zone: String,
+    /// Its zone.
+    pub zone: String,
 }
 
 /// Which node would be best for a request.

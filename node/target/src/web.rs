@@ -1,4 +1,4 @@
-//! HTTP, for all targets but Kafka.
+//! HTTP, for all targets but Kafka. No address is cached: each new connection looks its name up.
 
 use std::io;
 use std::net::SocketAddr;

@@ -133,7 +133,7 @@ impl Encryption {
 impl LogCipher {
     /// Encrypts what a task writes. The key of a new table is on disk when this returns.
     pub(super) fn seal(&mut self, task: &mut LogTask) -> Result<(), KeyError> {
-        let mut keys = self.encryption.keyring.keys();
+        let keys = self.encryption.keyring.keys();
         for group in task.checkpoint.iter_mut().flat_map(|checkpoint| &mut checkpoint.groups) {
             group.state = keys.encrypt(None, &of_state(group.group), &group.state).into();
             for entry in &mut group.entries {
@@ -141,7 +141,12 @@ impl LogCipher {
                 entry.body = keys.encrypt(Some(group.tablet), &place, &entry.body).into();
             }
         }
-        for record in &mut task.records {
+        self.seal_records(&mut task.records)
+    }
+
+    fn seal_records(&mut self, records: &mut [Record]) -> Result<(), KeyError> {
+        let mut keys = self.encryption.keyring.keys();
+        for record in records {
             match record {
                 Record::Entry { group, term, index, body, .. } => {
                     let tablet = self.tablets.get(group).copied();
@@ -177,4 +182,39 @@ fn of_state(partition: PartitionId) -> [u8; 8] {
 
 fn of_entry(partition: PartitionId, term: Term, index: LogIndex) -> Vec<u8> {
     [partition.get(), term.get(), index.get()].map(u64::to_be_bytes).concat()
+}
+
+#[cfg(test)]
+mod tests {
+    use stator_model::ReplicaId;
+
+    use super::*;
+
+    #[test]
+    fn an_entry_is_under_the_key_of_the_tablet_that_was_installed_last() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("1"), "1".repeat(64)).unwrap();
+        let config = serde_json::json!({ "keys": [{ "name": "main", "folder": folder.path() }] });
+        let config = serde_json::from_value(config).unwrap();
+        let keyring = tempfile::tempdir().unwrap();
+        let encryption = Encryption::open(keyring.path(), &config, true).unwrap();
+        let mut cipher = LogCipher { encryption, tablets: HashMap::new() };
+        let (group, replica) = (PartitionId::new(7), ReplicaId::new(1));
+        let (term, index) = (Term::new(1), LogIndex::new(1));
+        // A replica that waits for a snapshot has no table yet.
+        for (prefix, table) in [(1, None), (2, Some(TableId::from_bytes([1; 16])))] {
+            let tablet = TabletId { keyspace: 1, prefix };
+            let state = PartitionState { table, ..PartitionState::blank() }.encode().into();
+            let mut records = [
+                Record::Installed { group, replica, tablet, index, term, state },
+                Record::Entry { group, replica, term, index, body: Bytes::new() },
+            ];
+            cipher.seal_records(&mut records).unwrap();
+            let [_, Record::Entry { body, .. }] = records else { panic!("it stays an entry") };
+            // A sealed value begins with the id of its key.
+            let key_of = |tablet| cipher.encryption.keyring.keys().encrypt(tablet, &[], &[]);
+            assert_eq!(body[..4], key_of(Some(tablet))[..4]);
+            assert_eq!(body[..4] == key_of(None)[..4], table.is_none());
+        }
+    }
 }

@@ -28,6 +28,13 @@ struct Name {
     looked_up: Option<Duration>,
 }
 
+impl Name {
+    /// `is_reached`: whether one of its addresses is linked, and no node with this name is down.
+    fn is_due(&self, is_reached: bool, now: Duration) -> bool {
+        !is_reached || self.looked_up.is_none_or(|at| now.saturating_sub(at) >= REACHED)
+    }
+}
+
 /// Keeps links to all that is to be reached, for ever.
 pub(super) async fn follow(shared: Arc<Shared>, seeds: Vec<String>) {
     let mut changed = shared.known.subscribe();
@@ -62,9 +69,8 @@ async fn look_up(shared: &Shared, names: &mut BTreeMap<String, Name>, known: &[K
         .map(|node| node.address.as_str())
         .collect();
     let is_due = |text: &str, name: &Name| {
-        let reached = name.addresses.iter().any(|at| shared.registry.is_linked(*at));
-        let every = if reached && !down.contains(text) { REACHED } else { Duration::ZERO };
-        name.looked_up.is_none_or(|at| now.saturating_sub(at) >= every)
+        let is_linked = name.addresses.iter().any(|at| shared.registry.is_linked(*at));
+        name.is_due(is_linked && !down.contains(text), now)
     };
     let due: Vec<_> = names
         .iter()
@@ -120,5 +126,18 @@ impl Links {
             keep
         });
         while self.tasks.try_join_next().is_some() {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_are_kept_only_while_they_are_reached_and_for_a_time() {
+        let name = Name { looked_up: Some(Duration::ZERO), ..Name::default() };
+        assert!(!name.is_due(true, REACHED / 2));
+        assert!(name.is_due(false, Duration::ZERO));
+        assert!(name.is_due(true, REACHED));
     }
 }

@@ -256,3 +256,35 @@ fn config(roots: RootCertStore) -> Result<Arc<ClientConfig>, Error> {
     let builder = builder.with_safe_default_protocol_versions()?;
     Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()))
 }
+
+#[cfg(test)]
+mod tests {
+    use stator_model::NodeId;
+    use stator_sidecar::Node;
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_node_gets_no_request_for_another_that_had_its_address() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        let node = axum::Router::new().fallback(async || [(NODE, "present")]);
+        tokio::spawn(async { axum::serve(listener, node).await });
+        let connections =
+            Connections::new(format!("http://{address}").parse().unwrap(), None).unwrap();
+        let send = async |identity: &str| {
+            let to = Destination::Node(Arc::new(Node {
+                id: NodeId::new(1),
+                identity: identity.to_owned(),
+                address: address.clone(),
+                zone: String::new(),
+            }));
+            let (_, connection) = connections.send(&to, Request::default()).await?;
+            connections.give_back(&to, connection);
+            Ok(())
+        };
+        assert_eq!(send("present").await, Ok(()));
+        assert_eq!(send("former").await, Err(Failure::NotSent));
+    }
+}
