@@ -6,7 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use fastrand::Rng;
 use stator_model::TableClass::{self, InfrequentAccess, Standard};
+use stator_model::{AttributeValue, Item};
 use stator_store::compressed::{CompressedEngine, Sizes};
+use stator_store::item::{self, ItemHeader};
 use stator_store::{Batch, Conversion, Engine, Error, MemoryEngine, Options, keys};
 
 use crate::support::{cases, contents, put, store, tablet};
@@ -175,11 +177,17 @@ fn spoil_dictionary(disk: &MemoryEngine) {
 #[test]
 fn with_another_dictionary_each_value_is_an_error_that_has_its_key() {
     let disk = MemoryEngine::new();
-    let model = fill(&disk, ITEMS, &mut Rng::with_seed(1));
+    let random = &mut Rng::with_seed(1);
+    // Items, which still are items with other bytes: only the checksum shows the difference.
+    for number in 0..ITEMS {
+        let bytes = AttributeValue::B(value(random).into());
+        let item = Item::from_pairs(vec![("b".to_owned(), bytes)]).unwrap();
+        put(&disk, tablet(1, 1), &key(number), &item::encode(&item, ItemHeader::default()));
+    }
     finish(&open(&disk), InfrequentAccess);
     spoil_dictionary(&disk);
     let engine = open(&disk);
-    for wanted in model.keys() {
+    for wanted in &Vec::from_iter((0..ITEMS).map(key)) {
         let found = engine.get(tablet(1, 1), wanted);
         assert!(
             matches!(&found, Err(Error::Undecodable { key, .. }) if **key == **wanted),
