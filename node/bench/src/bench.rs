@@ -1,7 +1,7 @@
 //! What every figure needs: the binary, the cores, a place on disk, how much to do.
 
 use std::cell::{Cell, OnceCell, RefCell};
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsStr;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -18,7 +18,6 @@ use crate::line::Line;
 use crate::process::{Server, run_to_end};
 use crate::sign::ACCESS_KEY;
 use crate::stock::Stock;
-use crate::strace::Trace;
 
 /// How much is done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -156,15 +155,7 @@ impl Bench {
         self.cores.on_both(|| self.start(Command::new(&self.node), data))
     }
 
-    /// Three nodes that are one database, on the server's core.
-    ///
-    /// # Errors
-    /// If one does not serve.
-    pub fn cluster(&self, name: &str) -> Result<Cluster> {
-        self.cores.on_server(|| self.start_cluster(name, None))
-    }
-
-    /// Likewise, on both cores.
+    /// Three nodes that are one database, on both cores.
     ///
     /// # Errors
     /// If one does not serve.
@@ -172,26 +163,16 @@ impl Bench {
         self.cores.on_both(|| self.start_cluster(name, None))
     }
 
-    /// Likewise, of another build.
+    /// Likewise with TLS between the nodes, of this build or of another.
     ///
     /// # Errors
     /// If one does not serve.
-    pub fn other_cluster(&self, binary: &Path) -> Result<Cluster> {
-        let mut cluster = Cluster::new(binary, &self.fresh("other"), &self.log(), None)?;
+    pub fn secure_cluster(&self, other: Option<&Path>) -> Result<Cluster> {
+        let binary = other.unwrap_or(&self.node);
+        let mut cluster = Cluster::new(binary, &self.fresh("secure"), &self.log(), None)?;
+        cluster.secure()?;
         self.cores.on_both(|| cluster.start())?;
         Ok(cluster)
-    }
-
-    /// Three nodes on the server's core, each behind a line with this delay.
-    ///
-    /// # Errors
-    /// If one does not serve.
-    pub fn distant_cluster(&self, delay: Duration) -> Result<(Cluster, Vec<Line>)> {
-        self.cores.on_server(|| {
-            let mut cluster = Cluster::new(&self.node, &self.fresh("distant"), &self.log(), None)?;
-            let lines = cluster.behind_lines(delay)?;
-            cluster.start().map(|()| (cluster, lines))
-        })
     }
 
     /// A cluster with this delay each way between any two nodes.
@@ -252,16 +233,6 @@ impl Bench {
         Ok(cluster)
     }
 
-    /// The node on this data, on the server's core, with its system calls counted.
-    ///
-    /// # Errors
-    /// If it does not serve.
-    pub fn node_traced(&self, data: &Path, calls: &str) -> Result<(Server, Trace)> {
-        let (command, trace) = Trace::command(&self.node, calls, self.fresh("strace"));
-        let server = self.cores.on_server(|| self.start(command, data))?;
-        Ok((server, trace))
-    }
-
     fn start(&self, command: Command, data: &Path) -> Result<Server> {
         self.start_with(command, data, &[])
     }
@@ -281,43 +252,12 @@ impl Bench {
         self.cores.on_server(|| Server::start(bare(arguments)?, &self.log()))
     }
 
-    /// A server that others made, on the server's core. It is configured to listen at `address`.
-    ///
-    /// # Errors
-    /// If it does not serve.
-    pub fn peer(&self, command: Command, address: SocketAddr) -> Result<Server> {
-        self.cores.on_server(|| Server::start_at(command, address, &self.log()))
-    }
-
     /// What a bare program prints at its end, on the server's core.
     ///
     /// # Errors
     /// If it fails.
     pub fn bare<T: DeserializeOwned>(&self, arguments: &[&OsStr]) -> Result<T> {
         self.cores.on_server(|| run_to_end(bare(arguments)?, &self.log()))
-    }
-
-    /// What several bare programs print that run at the same time, all on the server's core.
-    ///
-    /// # Errors
-    /// If one fails.
-    pub fn bare_at_once<T: DeserializeOwned + Send>(
-        &self,
-        all: &[Vec<OsString>],
-    ) -> Result<Vec<T>> {
-        let log = &self.log();
-        // Threads run where the one that starts them does.
-        self.cores.on_server(|| {
-            std::thread::scope(|scope| {
-                let run = |arguments: &Vec<OsString>| {
-                    let arguments: Vec<_> = arguments.iter().map(OsString::as_os_str).collect();
-                    let command = bare(&arguments)?;
-                    Ok(scope.spawn(move || run_to_end(command, log)))
-                };
-                let running = all.iter().map(run).collect::<Result<Vec<_>>>()?;
-                running.into_iter().map(|it| it.join().expect("it does not panic")).collect()
-            })
-        })
     }
 
     /// The standard error of all servers. It is beside [`Self::dir`], which is removed even if the run fails.

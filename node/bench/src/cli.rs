@@ -1,20 +1,17 @@
 //! The command line of `stator-bench`.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
 
 use crate::bare::{self, writes};
 use crate::bench::{Bench, Scale};
-use crate::clock;
 use crate::drive::{self, Drive};
 use crate::error::{Error, Result};
 use crate::figure::{Figure, Row};
 use crate::figures::FIGURES;
-use crate::machine::{Circumstances, Neighbours};
-use crate::proc::load_average;
-use crate::report::{Measured, QUIET_LOAD, Report};
+use crate::machine::Neighbours;
+use crate::report::Report;
 use crate::{train, versus};
 
 /// Measure a storage node of Stator against what this machine can do at all
@@ -29,8 +26,8 @@ pub struct Cli {
 enum Command {
     /// Measure figures, all unless some are named
     ///
-    /// Progress goes to standard error, the results to a Markdown page and to a JSON file with every
-    /// sample. On a machine that others use, figures by the wall clock are marked as void.
+    /// Progress and results go to standard error. Standard output has a line of JSON for each figure, from which `make bench` writes
+    /// its page. On a machine that others use, figures by the wall clock are marked as void.
     Run(Run),
     /// Measure what a change costs: two builds of the node, in turns
     Versus(Versus),
@@ -53,7 +50,6 @@ enum Command {
 const EXAMPLES: &str = "\
 Examples:
   stator-bench run --quick                 # short turns, to see large changes
-  stator-bench run                         # docs/reference/BENCHMARKS.md (make bench): over an hour
   stator-bench run read-cpu scan           # two figures
   stator-bench run --full memory start     # a million items
   stator-bench versus ../before/stator-node  # this build beside an older one
@@ -86,7 +82,7 @@ struct Place {
     #[arg(long, conflicts_with = "full")]
     quick: bool,
 
-    /// Longer turns and larger tables: about two hours
+    /// Longer turns and larger tables
     #[arg(long)]
     full: bool,
 
@@ -97,14 +93,6 @@ struct Place {
     /// Where data goes while measuring: on the disk in question, not in memory
     #[arg(long, value_name = "DIR", default_value = "target/bench/data")]
     dir: PathBuf,
-
-    /// Where results.json goes
-    #[arg(long, value_name = "DIR", default_value = "target/bench")]
-    out: PathBuf,
-
-    /// Where the page goes [default: beside results.json]
-    #[arg(long, value_name = "FILE")]
-    page: Option<PathBuf>,
 }
 
 #[derive(Debug, Subcommand)]
@@ -113,13 +101,6 @@ enum Bare {
     Echo {
         #[arg(long)]
         reply: PathBuf,
-    },
-    /// One sync after the other
-    Syncs {
-        #[arg(long)]
-        file: PathBuf,
-        #[arg(long)]
-        count: u64,
     },
     /// Batches of items: append, sync, fjall
     Writes(writes::Plan),
@@ -140,14 +121,13 @@ pub fn run(cli: Cli) -> Result<()> {
             Ok(())
         }
         Command::Bare(Bare::Echo { reply }) => bare::echo::serve(&reply),
-        Command::Bare(Bare::Syncs { file, count }) => print(&bare::syncs::run(&file, count)?),
         Command::Bare(Bare::Writes(plan)) => print(&writes::run(&plan)?),
     }
 }
 
 fn list() {
     for figure in FIGURES {
-        println!("{:<12} {}\n             {}", figure.name, figure.title, figure.how);
+        println!("{:<14} {}", figure.name, figure.how);
     }
 }
 
@@ -170,12 +150,12 @@ impl Run {
 }
 
 impl Place {
-    fn node(&self) -> PathBuf {
+    fn bench(&self) -> Result<Bench> {
         let beside = || {
             let own = std::env::current_exe().unwrap_or_default();
             own.parent().unwrap_or(Path::new("")).join("stator-node")
         };
-        self.node.clone().unwrap_or_else(beside)
+        Bench::new(self.node.clone().unwrap_or_else(beside), &self.dir, self.scale())
     }
 
     fn scale(&self) -> Scale {
@@ -187,86 +167,28 @@ impl Place {
     }
 }
 
-/// A run, and the report that grows with it.
-struct Reporter<'a> {
-    bench: Bench,
-    report: Report,
-    place: &'a Place,
-    page: PathBuf,
-}
-
-impl<'a> Reporter<'a> {
-    /// `command` is the command again as it should stand in a report: without paths of this machine.
-    fn new(place: &'a Place, command: &str, page: &str) -> Result<Self> {
-        let bench = Bench::new(place.node(), &place.dir, place.scale())?;
-        let circumstances = Circumstances::now(bench.dir(), bench.cores.count)?;
-        eprintln!("== load average {:.2}", circumstances.load_before);
-        let command = format!("{command}{}", place.scale().choose(" --quick", "", " --full"));
-        let report = Report { circumstances, command, figures: Vec::new() };
-        let page = place.page.clone().unwrap_or_else(|| place.out.join(page));
-        Ok(Self { bench, report, place, page })
-    }
-
-    /// Measures, and writes what there is so far: it is kept if a later figure fails.
-    fn add(
-        &mut self,
-        (name, title, how): (&'static str, &'static str, &'static str),
-        run: impl FnOnce(&Bench) -> Result<Vec<Row>>,
-    ) -> Result<()> {
-        eprintln!("== {name}: {title}");
-        self.bench.clear()?;
-        let (neighbours, began) = (Neighbours::watch()?, clock::now());
-        let rows = run(&self.bench).inspect_err(|_| {
-            eprintln!("== {name} failed; servers log to {}", self.bench.log().display());
-        })?;
-        let seconds = clock::now().saturating_duration_since(began).as_secs_f64();
-        let neighbours = neighbours.share()?;
-        let figure = Measured { name, title, how, seconds, neighbours, rows };
-        if let Some(why) = self.report.why_void(&figure) {
-            eprintln!("== {name}: rates and latencies are void: {why}");
-        }
-        eprint!("{}", self.report.verdicts(&figure));
-        self.report.figures.push(figure);
-        self.report.write_json(&self.place.out)?;
-        self.report.write_page(&self.page)
-    }
-
-    fn finish(&self) {
-        let json = self.place.out.join("results.json");
-        eprintln!("== written to {} and {}", self.page.display(), json.display());
-    }
-}
-
-/// Waits until the load of a build has faded from the average, or long enough.
-fn until_quiet() {
-    eprintln!("== waiting for a load average of {QUIET_LOAD}, for five minutes at most");
-    let until = clock::now() + Duration::from_secs(300);
-    while load_average().is_ok_and(|load| load > QUIET_LOAD) && clock::now() < until {
-        clock::wait_until(clock::now() + Duration::from_secs(1));
-    }
+fn report(bench: &Bench, run: impl FnOnce(&Bench) -> Result<Vec<Row>>) -> Result<Report> {
+    bench.clear()?;
+    let neighbours = Neighbours::watch()?;
+    let rows =
+        run(bench).inspect_err(|_| eprintln!("== servers log to {}", bench.log().display()))?;
+    let report = Report { neighbours: neighbours.share()?, rows };
+    eprint!("{}", report.text());
+    Ok(report)
 }
 
 fn measure(run: &Run) -> Result<()> {
-    let chosen = run.chosen()?;
-    let names: String = run.figures.iter().map(|name| format!(" {name}")).collect();
-    if !run.place.quick {
-        until_quiet();
+    let (chosen, bench) = (run.chosen()?, run.place.bench()?);
+    for figure in chosen {
+        eprintln!("== {}", figure.name);
+        println!("figure: {}", report(&bench, figure.run)?.section(figure));
     }
-    let mut reporter =
-        Reporter::new(&run.place, &format!("stator-bench run{names}"), "BENCHMARKS.md")?;
-    for Figure { name, title, how, run } in chosen {
-        reporter.add((name, title, how), run)?;
-    }
-    reporter.finish();
     Ok(())
 }
 
 fn take_turns(Versus { older, place }: &Versus) -> Result<()> {
-    let mut reporter = Reporter::new(place, "stator-bench versus OLDER", "VERSUS.md")?;
-    let title = "Two builds of the node";
-    reporter.add(("versus", title, versus::HOW), |bench| versus::run(bench, older))?;
-    reporter.finish();
-    Ok(())
+    eprintln!("== {}", versus::HOW);
+    report(&place.bench()?, |bench| versus::run(bench, older)).map(drop)
 }
 
 #[cfg(test)]

@@ -37,14 +37,6 @@ pub fn poll(limit: Duration, mut done: impl FnMut() -> bool) -> bool {
     }
 }
 
-/// The date and time in UTC, to the minute: `2026-11-21 18:20`.
-pub fn date_and_time() -> String {
-    let minutes = wall().as_secs() / 60;
-    let (year, month, day) = civil(minutes / (24 * 60));
-    let (hour, minute) = (minutes / 60 % 24, minutes % 60);
-    format!("{year}-{month:02}-{day:02} {hour:02}:{minute:02}")
-}
-
 /// A moment since the epoch as signatures have it: `20150830T123600Z`.
 pub fn basic(moment: Duration) -> String {
     let seconds = moment.as_secs();

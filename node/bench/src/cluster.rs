@@ -9,6 +9,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
+use crate::certificates::Authority;
 use crate::clock;
 use crate::error::{Error, Result, io};
 use crate::line::Line;
@@ -119,26 +120,33 @@ impl Cluster {
         })
     }
 
-    /// Puts a line with this delay before each node, which the node advertises. Before the start.
+    /// Has the nodes speak mutual TLS with each other and on their admin ports, as on Kubernetes. Before the start, and not for a
+    /// [`Region`].
     ///
     /// # Errors
-    /// If there are no free ports.
-    pub fn behind_lines(&self, delay: Duration) -> Result<Vec<Line>> {
-        let behind_line = |at| {
-            let free = TcpListener::bind("127.0.0.1:0").map_err(io("find a free port"))?;
-            let client = free.local_addr().map_err(io("find a free port"))?;
-            let (line, file) = (Line::to(client, delay)?, self.dir.join(format!("node-{at}.yaml")));
-            let text =
+    /// If the directory cannot be written to.
+    pub fn secure(&self) -> Result<()> {
+        let authority = Authority::new()?;
+        for at in 0..NODES {
+            let file = self.configuration(at);
+            let mut text =
                 std::fs::read_to_string(&file).map_err(io(format!("read {}", file.display())))?;
-            let text = text.replace("client: \"127.0.0.1:0\"", &format!("client: \"{client}\""));
-            let text = format!("{text}advertise: {{client: \"{}\"}}\n", line.address());
+            text.push_str("tls:\n");
+            for (field, pem) in authority.issue(&format!("stator://{ID:032x}/node-{at}"))? {
+                let path = file.with_extension(field);
+                std::fs::write(&path, pem).map_err(io(format!("write {}", path.display())))?;
+                text.push_str(&format!("  {field}: \"{}\"\n", path.display()));
+            }
             std::fs::write(&file, text).map_err(io(format!("write {}", file.display())))?;
-            Ok(line)
-        };
-        (0..NODES).map(behind_line).collect()
+        }
+        Ok(())
     }
 
-    /// The same before the port at which other nodes reach each.
+    fn configuration(&self, at: usize) -> PathBuf {
+        self.dir.join(format!("node-{at}.yaml"))
+    }
+
+    /// Puts a line with this delay before the port at which other nodes reach each. Before the start.
     ///
     /// # Errors
     /// If there are no free ports.
@@ -147,7 +155,7 @@ impl Cluster {
             self.peers.iter().map(|peer| Line::to(*peer, delay)).collect::<Result<Vec<_>>>()?;
         let seeds: Vec<_> = lines.iter().map(|line| line.address().to_string()).collect();
         for (at, own) in seeds.iter().enumerate() {
-            let file = self.dir.join(format!("node-{at}.yaml"));
+            let file = self.configuration(at);
             let text =
                 std::fs::read_to_string(&file).map_err(io(format!("read {}", file.display())))?;
             let rest: String =
@@ -175,7 +183,7 @@ impl Cluster {
     /// `stator-node serve` for a node.
     fn serve(&self, at: usize) -> Command {
         let mut command = Command::new(&self.binary);
-        command.arg("serve").arg("--config").arg(self.dir.join(format!("node-{at}.yaml")));
+        command.arg("serve").arg("--config").arg(self.configuration(at));
         command.env("RUST_LOG", "warn");
         command
     }
@@ -186,26 +194,25 @@ impl Cluster {
         let file = self.dir.join("secret");
         std::fs::write(&file, secret).map_err(io(format!("write {}", file.display())))?;
         let input = File::open(&file).map_err(io(format!("read {}", file.display())))?;
-        let mut command = self.admin(self.admin.first());
+        let mut command = self.admin(0);
         command.args(["access-key", "put", id, "--secret-from-stdin"]).stdin(input);
         let put = command.status().map_err(io("run stator-node admin"))?;
-        let knows = |node| {
-            let mut command = self.admin(Some(node));
+        let knows = |at| {
+            let mut command = self.admin(at);
             command.args(["access-key", "list"]);
             run_to_end(command, &self.log)
                 .is_ok_and(|keys: AccessKeys| !keys.access_keys.is_empty())
         };
-        if put.success() && clock::poll(KEY_LIMIT, || self.admin.iter().all(knows)) {
+        if put.success() && clock::poll(KEY_LIMIT, || (0..NODES).all(knows)) {
             return Ok(());
         }
         Err(Error::TooLong { what: "a new access key", seconds: KEY_LIMIT.as_secs() })
     }
 
     /// `stator-node admin` for a node.
-    fn admin(&self, node: Option<&SocketAddr>) -> Command {
-        let asked = node.map_or_else(String::new, SocketAddr::to_string);
+    fn admin(&self, at: usize) -> Command {
         let mut command = Command::new(&self.binary);
-        command.args(["admin", "--json", "--address", &asked]);
+        command.args(["admin", "--json", "--config"]).arg(self.configuration(at));
         command
     }
 
@@ -267,7 +274,7 @@ impl Cluster {
     }
 
     fn ask<T: serde::de::DeserializeOwned>(&self, what: &str) -> Result<T> {
-        let mut command = self.admin(self.admin.first());
+        let mut command = self.admin(0);
         command.arg(what);
         run_to_end(command, &self.log)
     }

@@ -12,8 +12,6 @@ pub struct Cores {
     pub server: usize,
     /// Where the load comes from.
     pub client: usize,
-    /// How many this process may use.
-    pub count: usize,
 }
 
 impl Cores {
@@ -27,8 +25,7 @@ impl Cores {
         let mut usable = (0..CpuSet::MAX_CPU).filter(|core| allowed.is_set(*core));
         let server = usable.next().unwrap_or(0);
         let client = usable.next().unwrap_or(server);
-        let count = allowed.count().try_into().unwrap_or(1);
-        Ok(Self { server, client, count })
+        Ok(Self { server, client })
     }
 
     /// Runs the calling thread, and what it starts from now on, on the client's core.

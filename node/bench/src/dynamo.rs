@@ -58,11 +58,6 @@ impl Requests {
         self.make_for("DynamoDB_20120810.", operation, put)
     }
 
-    /// The same, of the service that reads streams.
-    pub fn make_for_streams(&mut self, operation: &str, put: impl FnOnce(&mut Vec<u8>)) -> &[u8] {
-        self.make_for("DynamoDBStreams_20120810.", operation, put)
-    }
-
     fn make_for(
         &mut self,
         service: &str,
@@ -241,17 +236,6 @@ impl Requests {
             body.extend_from_slice(more);
         })
     }
-
-    /// UpdateTable that gives a table this index.
-    pub fn add_index(&mut self, table: &str) -> &[u8] {
-        self.make("UpdateTable", |body| {
-            put_table(table, body);
-            body.extend_from_slice(PK_AND_NAME);
-            body.extend_from_slice(b",\"GlobalSecondaryIndexUpdates\":[{\"Create\":");
-            body.extend_from_slice(BY_NAME);
-            body.extend_from_slice(b"}]");
-        })
-    }
 }
 
 fn put_table(table: &str, body: &mut Vec<u8>) {
@@ -305,6 +289,21 @@ pub struct Session {
     pub requests: Requests,
     /// Carries them.
     pub connection: Connection,
+}
+
+/// Sends a request with these members, and returns its reply.
+///
+/// # Errors
+/// If it is refused.
+pub fn ask(
+    session: &mut Session,
+    operation: &'static str,
+    members: &str,
+) -> Result<serde_json::Value> {
+    let request = session.requests.make(operation, |body| body.extend(members.as_bytes()));
+    let reply = session.connection.call(request)?;
+    must_be_ok(operation, &reply)?;
+    serde_json::from_slice(reply.body).map_err(|_| wrong(operation, &reply, "it should be JSON"))
 }
 
 impl Session {
@@ -361,15 +360,6 @@ impl Session {
             }
         }
         Err(Error::TooLong { what: "a table becoming ACTIVE", seconds: limit.as_secs() })
-    }
-
-    /// Deletes a table, without waiting until it is gone.
-    ///
-    /// # Errors
-    /// If it is refused.
-    pub fn delete_table(&mut self, table: &str) -> Result<()> {
-        let reply = self.connection.call(self.requests.of_table("DeleteTable", table))?;
-        must_be_ok("DeleteTable", &reply)
     }
 
     /// The names of all tables, page after page.

@@ -22,12 +22,6 @@ pub enum Error {
         /// Where it was looked for.
         path: PathBuf,
     },
-    /// The peer is not built.
-    #[error("there is no {}: `.ci/dynoxide` builds it", path.display())]
-    NoPeer {
-        /// Where it was looked for.
-        path: PathBuf,
-    },
     /// A child ended or stayed silent instead of serving.
     #[error("{program} does not serve: {why}; its log: {log}")]
     NotServing {
@@ -67,6 +61,9 @@ pub enum Error {
     /// fjall, as a bare denominator, refused.
     #[error("the bare store failed")]
     Fjall(#[from] fjall::Error),
+    /// A certificate cannot be made.
+    #[error("a certificate cannot be made")]
+    Certificate(#[from] rcgen::Error),
     /// The process table says something unexpected.
     #[error("cannot understand {path}")]
     ProcessTable {

@@ -2,8 +2,6 @@
 
 use std::fmt;
 
-use serde::Serialize;
-
 use crate::bench::Bench;
 use crate::error::Result;
 use crate::stats::Estimate;
@@ -13,8 +11,6 @@ use crate::stats::Estimate;
 pub struct Figure {
     /// What the command line calls it.
     pub name: &'static str,
-    /// What is asked, for the report.
-    pub title: &'static str,
     /// How it is measured, for the report: what, against what, how often.
     pub how: &'static str,
     /// Measures it.
@@ -22,7 +18,7 @@ pub struct Figure {
 }
 
 /// One answer.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug)]
 pub struct Row {
     /// What was measured.
     pub what: String,
@@ -32,7 +28,9 @@ pub struct Row {
     pub unit: &'static str,
     /// What can be concluded from it on a machine that others use.
     pub basis: Basis,
-    /// What it is held to.
+    /// The same of a peer, measured in turns.
+    pub peer: Option<Peer>,
+    /// What it is held to; beside a peer, what the ratio is held to.
     pub goal: Option<Goal>,
     /// Whether the page has it. Other rows only explain these.
     pub is_shown: bool,
@@ -42,8 +40,19 @@ pub struct Row {
     pub note: String,
 }
 
+/// What another database has in a row.
+#[derive(Clone, Debug)]
+pub struct Peer {
+    /// Its name and version.
+    pub name: String,
+    /// Its own value.
+    pub value: Estimate,
+    /// Ours divided by that, turn by turn.
+    pub ratio: Estimate,
+}
+
 /// Where a value comes from.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Basis {
     /// Counted: exact, whatever else the machine does.
     Count,
@@ -55,19 +64,8 @@ pub enum Basis {
     Wall,
 }
 
-impl fmt::Display for Basis {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Count => "counted",
-            Self::Cpu => "CPU time",
-            Self::Memory => "memory",
-            Self::Wall => "wall clock",
-        })
-    }
-}
-
 /// What a value should be.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug)]
 pub struct Goal {
     /// What we want.
     pub goal: f64,
@@ -78,7 +76,7 @@ pub struct Goal {
 }
 
 /// Which way is better.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Better {
     /// As little as possible.
     Less,
@@ -87,7 +85,7 @@ pub enum Better {
 }
 
 /// How a value stands to its goal.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// As good as wanted, or better.
     Meets,
@@ -143,14 +141,22 @@ impl Row {
         samples: Vec<f64>,
     ) -> Self {
         let (what, value) = (what.into(), Estimate::of(&samples));
-        Self { what, value, unit, basis, goal: None, is_shown: false, samples, note: String::new() }
+        Self {
+            what,
+            value,
+            unit,
+            basis,
+            peer: None,
+            goal: None,
+            is_shown: false,
+            samples,
+            note: String::new(),
+        }
     }
 
     /// A row of one value that was counted or measured once.
     pub fn single(what: impl Into<String>, unit: &'static str, basis: Basis, value: f64) -> Self {
-        let (what, samples) = (what.into(), vec![value]);
-        let value = Estimate::exact(value);
-        Self { what, value, unit, basis, goal: None, is_shown: false, samples, note: String::new() }
+        Self::sampled(what, unit, basis, vec![value])
     }
 
     /// The same, held to a goal.
@@ -164,6 +170,19 @@ impl Row {
     #[must_use]
     pub fn shown(self) -> Self {
         Self { is_shown: true, ..self }
+    }
+
+    /// The same, on the page beside the samples of a peer.
+    #[must_use]
+    pub fn beside(self, name: &str, samples: &[f64]) -> Self {
+        let ratios: Vec<_> =
+            self.samples.iter().zip(samples).map(|(ours, theirs)| ours / theirs).collect();
+        let peer = Peer {
+            name: name.to_owned(),
+            value: Estimate::of(samples),
+            ratio: Estimate::of(&ratios),
+        };
+        Self { peer: Some(peer), ..self.shown() }
     }
 
     /// The same, with a note.

@@ -20,6 +20,7 @@
 
 pub mod bare;
 pub mod bench;
+pub mod certificates;
 pub mod cli;
 pub mod clock;
 pub mod cluster;
@@ -42,6 +43,5 @@ pub mod side;
 pub mod sign;
 pub mod stats;
 pub mod stock;
-pub mod strace;
 pub mod train;
 pub mod versus;

@@ -18,7 +18,6 @@ pub struct Usage {
 struct Thread {
     name: String,
     cpu_nanos: u64,
-    switches: u64,
     writes: u64,
     written: u64,
 }
@@ -28,8 +27,6 @@ struct Thread {
 pub struct Spent {
     /// Time on a core, user and system, of all threads.
     pub cpu: Duration,
-    /// How often a thread came onto a core.
-    pub switches: u64,
     /// The part of the CPU time that is user time, by the kernel's ticks.
     pub user_share: f64,
     /// By the name of threads, those of one name together.
@@ -82,7 +79,7 @@ impl Usage {
     /// What was used since an earlier moment.
     pub fn since(&self, earlier: &Self) -> Spent {
         let mut threads: BTreeMap<String, Part> = BTreeMap::new();
-        let (mut cpu, mut switches) = (0, 0);
+        let mut cpu = 0;
         for (id, thread) in &self.threads {
             let before = earlier.threads.get(id);
             let grown =
@@ -93,12 +90,11 @@ impl Usage {
             part.writes += grown(thread.writes, |thread| thread.writes);
             part.written += grown(thread.written, |thread| thread.written);
             cpu += nanos;
-            switches += grown(thread.switches, |thread| thread.switches);
         }
         let user = self.user_ticks.saturating_sub(earlier.user_ticks) as f64;
         let system = self.system_ticks.saturating_sub(earlier.system_ticks) as f64;
         let user_share = if user + system > 0.0 { user / (user + system) } else { 0.0 };
-        Spent { cpu: Duration::from_nanos(cpu), switches, user_share, threads }
+        Spent { cpu: Duration::from_nanos(cpu), user_share, threads }
     }
 }
 
@@ -132,15 +128,15 @@ impl Spent {
 
 fn thread(folder: &str) -> Result<Thread> {
     let schedstat = read(&format!("{folder}/schedstat"))?;
-    let number = |at| schedstat.split_whitespace().nth(at).and_then(|field| field.parse().ok());
-    let (cpu_nanos, switches) = number(0)
-        .zip(number(2))
+    let cpu_nanos = schedstat
+        .split_whitespace()
+        .next()
+        .and_then(|field| field.parse().ok())
         .ok_or_else(|| Error::ProcessTable { path: format!("{folder}/schedstat") })?;
     let written = read(&format!("{folder}/io"))?;
     Ok(Thread {
         name: thread_name(&read(&format!("{folder}/comm"))?),
         cpu_nanos,
-        switches,
         writes: field(&written, "syscw:").unwrap_or(0),
         written: field(&written, "wchar:").unwrap_or(0),
     })
@@ -161,17 +157,6 @@ pub fn resident(pid: u32) -> Result<u64> {
     let path = format!("/proc/{pid}/status");
     let kib = field(&read(&path)?, "VmRSS:").ok_or(Error::ProcessTable { path })?;
     Ok(kib * 1024)
-}
-
-/// The load average over the last minute: how many wanted a core.
-///
-/// # Errors
-/// If the system does not say.
-pub fn load_average() -> Result<f64> {
-    let path = "/proc/loadavg";
-    let text = read(path)?;
-    let first = text.split_whitespace().next().and_then(|field| field.parse().ok());
-    first.ok_or_else(|| Error::ProcessTable { path: path.to_owned() })
 }
 
 /// Processor time of the whole machine since it started: what was used, by whomever, and all of it.

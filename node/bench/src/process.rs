@@ -2,7 +2,7 @@
 
 use std::fs::{File, OpenOptions};
 use std::io::{BufRead, BufReader};
-use std::net::{SocketAddr, TcpStream};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
@@ -56,19 +56,6 @@ impl Server {
             server.address = address_in(&server.lines, log, &server.program)?;
         }
         Ok(servers)
-    }
-
-    /// Starts a program that got its address and does not report it, and waits until it accepts connections.
-    ///
-    /// # Errors
-    /// If it cannot be started, or nothing listens in time.
-    pub fn start_at(mut command: Command, address: SocketAddr, log: &Path) -> Result<Self> {
-        let server = Self::spawn(&mut command, address, log)?;
-        if clock::poll(START_LIMIT, || TcpStream::connect(address).is_ok()) {
-            return Ok(server);
-        }
-        let (program, log) = (server.program.clone(), log.to_path_buf());
-        Err(Error::NotServing { program, why: "nobody listens where it should", log })
     }
 
     fn spawn(command: &mut Command, address: SocketAddr, log: &Path) -> Result<Self> {

@@ -1,7 +1,5 @@
 //! One of two servers that take turns: its load, and what each turn cost.
 
-use std::time::Duration;
-
 use crate::error::Result;
 use crate::load::{Fleet, Outcome, Until, Work};
 use crate::proc::Spent;
@@ -55,17 +53,6 @@ impl<'a, W: Work> Side<'a, W> {
             rest().map(|()| outcome)
         })?;
         Ok(self.record(turn))
-    }
-
-    /// The faster of two turns. A thread for each connection costs the client more than a fast server needs for the reply; one
-    /// thread for all leaves connections idle while a reply is late.
-    ///
-    /// # Errors
-    /// If a reply is wrong.
-    pub fn fastest_turn(&mut self, length: Duration) -> Result<Turn> {
-        let many = self.measure(|fleet, work| fleet.closed(Until::Elapsed(length), work))?;
-        let one = self.measure(|fleet, work| fleet.round_robin(length, work))?;
-        Ok(self.record(if one.outcome.rate() > many.outcome.rate() { one } else { many }))
     }
 
     fn measure(&mut self, load: impl FnOnce(&mut Fleet, &W) -> Result<Outcome>) -> Result<Turn> {

@@ -4,7 +4,7 @@
 const DRAWS: usize = 2_000;
 
 /// A median with the interval in which it lies with 95 % confidence, by bootstrap.
-#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Estimate {
     /// The median of the samples.
     pub median: f64,
@@ -28,11 +28,6 @@ impl Estimate {
         medians.sort_by(f64::total_cmp);
         let at = |share: f64| quantile(&medians, share);
         Self { median: median(samples), low: at(0.025), high: at(0.975) }
-    }
-
-    /// A figure that was counted, not sampled.
-    pub const fn exact(value: f64) -> Self {
-        Self { median: value, low: value, high: value }
     }
 }
 

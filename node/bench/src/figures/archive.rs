@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::lag::{CONNECTIONS, WRITES_PER_SECOND, ask};
 use super::listeners::compare;
-use super::work::NewItems;
+use super::work::{CONNECTIONS, NewItems, WRITES_PER_SECOND};
 use crate::bench::{Bench, say};
 use crate::clock;
-use crate::dynamo::{Session, TABLE, must_be_ok};
+use crate::dynamo::{Session, TABLE, ask, must_be_ok};
 use crate::error::{Error, Result, io};
 use crate::figure::{Basis, Figure, Goal, Row};
 use crate::http::Connection;
@@ -22,7 +21,6 @@ use crate::stock::{fill, settle};
 /// The cost of a write.
 pub const CPU: Figure = Figure {
     name: "archive-cpu",
-    title: "PutItem into a table with point-in-time recovery",
     how: "As with a stream; the archive is a folder. A turn ends once all its items are there and the node is idle, so it \
           includes the bases that its writes cause.",
     run: |bench| {
@@ -36,7 +34,6 @@ pub const CPU: Figure = Figure {
 /// The age of what the archive lacks.
 pub const LAG: Figure = Figure {
     name: "archive-lag",
-    title: "From a write to the archive",
     how: "32 connections put 2,000 new items of 1 KB a second, by a schedule, and packs are uploaded to a folder every \
           second. The admin API, which causes no upload, is asked every 20 ms for the latest moment that the archive \
           has. For each millisecond of the load, the figure is the time until an answer includes it.",
@@ -46,7 +43,6 @@ pub const LAG: Figure = Figure {
 /// The speed of a restore.
 pub const RESTORE: Figure = Figure {
     name: "restore",
-    title: "A restore, against BatchWriteItem",
     how: "8 connections fill a table with items of 1 KB by BatchWriteItem. Then it is archived to a folder, and restored. \
           The ratio is that of items in a second: from the request until the new table is ACTIVE / while it was filled.",
     run: restore,

@@ -17,7 +17,6 @@ use crate::figure::{Basis, Figure, Goal, Row};
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "archive-bill",
-    title: "500 tables with point-in-time recovery",
     how: "Three processes on both cores archive to a folder, with the default limits. Each table gets one small write in 5 s, \
           and then none. PUTs are the new files, merges included, and one for each table and hour for the roll-up. The lag is \
           the greatest that the admin API shows, asked every 2 s. CPU time is that of one idle node, before and after recovery \
@@ -33,7 +32,7 @@ const SETTLED: Duration = Duration::from_secs(15);
 
 fn run(bench: &Bench) -> Result<Vec<Row>> {
     // Nodes delete no pack within ten minutes.
-    let length = Duration::from_secs(bench.scale.choose(55, 300, 550));
+    let length = Duration::from_secs(bench.scale.choose(55, 55, 550));
     let cluster = bench.cluster_on_both("archive-bill")?;
     let first = cluster.nodes().first().zip(cluster.admin_addresses().first());
     let (node, &admin) = first.ok_or(Error::Http("there is no node"))?;
@@ -66,11 +65,13 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
     Ok(vec![
         Row::single("PUTs, lightly written", "/min", Basis::Count, written)
             .held_to(Goal::at_most(100.0, 300.0)),
-        Row::single("PUTs, idle", "/min", Basis::Count, idle),
+        Row::single("PUTs, idle", "/min", Basis::Count, idle).shown(),
         Row::single("lag of an idle table", "s", Basis::Wall, lag)
             .held_to(Goal::at_most(60.0, 60.0)),
-        Row::single("CPU of an idle node, without recovery", "% of a core", Basis::Cpu, plain_cpu),
-        Row::single("CPU of an idle node, with recovery", "% of a core", Basis::Cpu, archived_cpu),
+        Row::single("CPU of an idle node, without recovery", "% of a core", Basis::Cpu, plain_cpu)
+            .shown(),
+        Row::single("CPU of an idle node, with recovery", "% of a core", Basis::Cpu, archived_cpu)
+            .shown(),
     ])
 }
 

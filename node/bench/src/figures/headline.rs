@@ -1,4 +1,4 @@
-//! The database as users run it, beside PostgreSQL and the last release.
+//! The database as it is deployed, beside PostgreSQL. If `STATOR_RELEASED` names another build, the terminal also has the ratios to that.
 
 mod clients;
 mod database;
@@ -6,7 +6,7 @@ mod database;
 use std::time::Duration;
 
 use self::clients::Operation::{self, EventualRead, Query, Read, Write};
-use self::database::{COUNTED_RATE, Database, Turn};
+use self::database::{Database, Turn};
 use crate::bench::{Bench, say};
 use crate::cluster::NODES;
 use crate::error::Result;
@@ -17,119 +17,110 @@ use crate::postgres::Postgres;
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "headline",
-    title: "Three replicas, signed requests, any node",
-    how: "Three durable replicas and the client share one disk and both cores. 64 clients, spread over all nodes, use 100,000 items of ten \
-          random fields of 100 bytes, 20 to a partition key. PostgreSQL has two standbys, quorum commit, `jsonb` and prepared statements; \
-          only eventual reads are spread over its servers. The release is the node that `STATOR_RELEASED` names, built without a \
-          profile. After 300,000 reads that warm their caches, they take five turns. Stator splits its table under this load. CPU and counts are sums over all three nodes. System \
-          calls and messages, which are writes to a socket, are counted by `perf`.",
+    how: "Three durable replicas with TLS between them share one disk and both cores with the client. 64 clients, spread over all nodes, \
+          use 100,000 items of ten random fields of 100 bytes, 20 to a partition key. PostgreSQL has two standbys, quorum commit, `jsonb`, \
+          prepared statements and no TLS; only eventual reads are spread over its servers. After 300,000 reads that warm their caches, \
+          they take seven turns of 10 s for each load. Stator splits its table meanwhile. CPU is that of one request, summed over all \
+          three servers.",
     run,
 };
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Rival {
-    Postgres,
-    Release,
+/// What is read off a turn.
+struct Measure {
+    name: &'static str,
+    unit: &'static str,
+    basis: Basis,
+    of: fn(&Turn) -> f64,
 }
 
-/// A figure of a turn: its name, unit and basis, and how it is read.
-type Measure = (&'static str, &'static str, Basis, fn(&Turn) -> f64);
-
-const RATE: Measure = ("rate", "/s", Basis::Wall, |it| it.outcome.rate());
-const CPU: Measure = ("CPU", "us", Basis::Cpu, |it| it.cpu_micros);
-const P50: Measure = ("p50", "ms", Basis::Wall, |it| it.outcome.micros(0.5) / 1e3);
-const P99: Measure = ("p99", "ms", Basis::Wall, |it| it.outcome.micros(0.99) / 1e3);
-const SWITCHES: Measure = ("context switches", "each", Basis::Count, |it| it.switches);
+const RATE: Measure =
+    Measure { name: "rate", unit: "/s", basis: Basis::Wall, of: |turn| turn.outcome.rate() };
+const CPU: Measure =
+    Measure { name: "CPU", unit: "us", basis: Basis::Cpu, of: |turn| turn.cpu_micros };
+const P50: Measure = Measure {
+    name: "p50",
+    unit: "ms",
+    basis: Basis::Wall,
+    of: |turn| turn.outcome.micros(0.5) / 1e3,
+};
+const P99: Measure = Measure {
+    name: "p99",
+    unit: "ms",
+    basis: Basis::Wall,
+    of: |turn| turn.outcome.micros(0.99) / 1e3,
+};
 
 struct Workload {
     name: &'static str,
     pace: Pace,
     mix: &'static [Operation],
-    /// Each with the goal for its ratio to that of a rival.
-    measures: Vec<(Measure, Rival, Option<Goal>)>,
+    /// Each with the goal for its ratio to that of PostgreSQL.
+    measures: Vec<(Measure, Option<Goal>)>,
 }
 
-fn workloads(length: Duration) -> [Workload; 7] {
-    use Rival::{Postgres, Release};
-    let (peak, steady) =
-        (Pace::Closed(Until::Elapsed(length)), |rate| Pace::Scheduled { rate, length });
-    let workload = |name, pace, mix, measures| Workload { name, pace, mix, measures };
-    let switches = || vec![(SWITCHES, Release, Goal::at_most(0.4, 0.65))];
-    let reads =
-        vec![(RATE, Postgres, Goal::at_least(1.5, 0.9)), (CPU, Release, Goal::at_most(0.5, 0.75))];
-    let writes =
-        vec![(RATE, Postgres, Goal::at_least(2.0, 1.4)), (CPU, Release, Goal::at_most(0.55, 0.8))];
-    let latencies = vec![
-        (P50, Postgres, Goal::at_most(1.0, 1.4)),
-        (P99, Postgres, Goal::at_most(0.5, f64::INFINITY)),
-        (CPU, Postgres, None),
-    ];
+fn workloads(length: Duration) -> [Workload; 5] {
+    let at_peak = |name, mix, goal| Workload {
+        name,
+        pace: Pace::Closed(Until::Elapsed(length)),
+        mix,
+        measures: vec![(RATE, goal), (CPU, None)],
+    };
     [
-        workload("consistent reads", peak, &[Read], reads),
-        // Before the workloads that the release does not get: they would split only our table further.
-        workload("writes", peak, &[Write], writes),
-        workload("eventual reads", peak, &[EventualRead], vec![(RATE, Postgres, None)]),
-        workload("Query of 20 items", peak, &[Query], vec![(RATE, Postgres, None)]),
-        workload("half and half at 2,000 a second", steady(2_000.0), &[Read, Write], latencies),
-        workload("1,000 reads a second", steady(COUNTED_RATE), &[Read], switches()),
-        workload("1,000 writes a second", steady(COUNTED_RATE), &[Write], switches()),
+        at_peak("consistent reads", &[Read], Goal::at_least(1.5, 0.9)),
+        at_peak("eventual reads", &[EventualRead], None),
+        at_peak("Query of 20 items", &[Query], None),
+        Workload {
+            name: "half and half at 2,000 a second",
+            pace: Pace::Scheduled { rate: 2_000.0, length },
+            mix: &[Read, Write],
+            measures: vec![(P50, Goal::at_most(1.0, 1.4)), (P99, None), (CPU, None)],
+        },
+        // Last: the compactions and checkpoints that follow it would delay the other loads.
+        at_peak("writes", &[Write], Goal::at_least(2.0, 1.4)),
     ]
 }
 
 fn run(bench: &Bench) -> Result<Vec<Row>> {
-    let (postgres, cluster) = (Postgres::start(bench, NODES)?, bench.cluster_on_both("headline")?);
+    let (postgres, cluster) = (Postgres::start(bench, NODES)?, bench.secure_cluster(None)?);
     let release = std::env::var_os("STATOR_RELEASED")
-        .map(|node| bench.other_cluster(node.as_ref()))
+        .map(|node| bench.secure_cluster(Some(node.as_ref())))
         .transpose()?;
     let items = bench.scale.choose(10_000, 100_000, 100_000);
     bench.cores.on_both(|| {
-        let mut rivals = vec![(Rival::Postgres, Database::of_postgres(&postgres, items)?)];
+        let mut databases = vec![
+            Database::of_stator("this build", &cluster, items)?,
+            Database::of_postgres(&postgres, items)?,
+        ];
         if let Some(release) = &release {
-            rivals.push((Rival::Release, Database::of_stator("the last release", release, items)?));
+            databases.push(Database::of_stator("the release", release, items)?);
         }
-        let (mut ours, mut rows) =
-            (Database::of_stator("this build", &cluster, items)?, Vec::new());
-        for workload in workloads(Duration::from_secs(bench.scale.choose(1, 3, 8))) {
+        let mut rows = Vec::new();
+        for workload in workloads(Duration::from_secs(bench.scale.choose(1, 10, 20))) {
             say(workload.name);
-            rows.extend(compare(&workload, bench.scale.choose(1, 5, 5), &mut ours, &mut rivals)?);
-            if let (Pace::Scheduled { .. }, [operation]) = (workload.pace, workload.mix) {
-                rows.extend(ours.count(workload.name, *operation)?);
-            }
+            rows.extend(compare(&workload, bench.scale.pairs(), &mut databases)?);
         }
         Ok(rows)
     })
 }
 
-fn compare(
-    workload: &Workload,
-    turns: usize,
-    ours: &mut Database,
-    rivals: &mut [(Rival, Database)],
-) -> Result<Vec<Row>> {
-    let Workload { name: what, pace, mix, measures } = workload;
-    let concerned = rivals.iter_mut().filter(|(rival, _)| measures.iter().any(|it| it.1 == *rival));
-    let mut rivals: Vec<_> =
-        concerned.map(|(rival, database)| (*rival, database, Vec::new())).collect();
-    let (mut own, mut rows) = (Vec::new(), Vec::new());
+/// `databases` are ours, PostgreSQL, and perhaps the release.
+fn compare(workload: &Workload, turns: usize, databases: &mut [Database]) -> Result<Vec<Row>> {
+    let mut rounds: Vec<Vec<Turn>> = Vec::new();
     for _ in 0..turns {
-        own.push(ours.turn(*pace, mix)?);
-        for (_, database, theirs) in &mut rivals {
-            theirs.push(database.turn(*pace, mix)?);
-        }
+        let round = databases.iter_mut().map(|database| database.turn(workload.pace, workload.mix));
+        rounds.push(round.collect::<Result<_>>()?);
     }
-    for ((name, unit, basis, of), rival, goal) in measures {
-        rows.push(
-            Row::sampled(format!("{what}: {name}"), unit, *basis, own.iter().map(of).collect())
-                .shown(),
-        );
-        if let Some((_, database, theirs)) = rivals.iter().find(|it| it.0 == *rival) {
-            let ratios =
-                own.iter().zip(theirs).map(|(ours, theirs)| of(ours) / of(theirs)).collect();
-            rows.push(
-                Row::sampled(format!("the same / {}", database.name), "x", *basis, ratios)
-                    .held_to(*goal)
-                    .shown(),
-            );
+    let mut rows = Vec::new();
+    for (Measure { name, unit, basis, of }, goal) in &workload.measures {
+        let samples =
+            |at| rounds.iter().filter_map(|round| round.get(at).map(of)).collect::<Vec<_>>();
+        for (at, peer) in databases.iter().enumerate().skip(1) {
+            let row = Row::sampled(format!("{}: {name}", workload.name), unit, *basis, samples(0))
+                .beside(&peer.name, &samples(at));
+            rows.push(match at {
+                1 => row.held_to(*goal).shown(),
+                _ => row.held_to(None).noted(format!("beside {}", peer.name)),
+            });
         }
     }
     Ok(rows)

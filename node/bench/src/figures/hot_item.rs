@@ -15,7 +15,6 @@ use crate::stats::median;
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "hot-item",
-    title: "One hot item, 64 clients",
     how: "64 keep-alive connections add one to a number of one item of 1 KB, by UpdateItem. The run is cut \
           into ten windows; the slope is the last three windows against the first three. In the end the \
           number must be what was acknowledged.",

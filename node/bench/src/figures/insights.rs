@@ -1,9 +1,8 @@
 //! What Contributor Insights cost a request.
 
-use super::lag::ask;
 use super::work::Gets;
 use crate::bench::Bench;
-use crate::dynamo::{Requests, Session, TABLE};
+use crate::dynamo::{Requests, Session, TABLE, ask};
 use crate::error::Result;
 use crate::figure::{Basis, Figure, Goal, Row};
 use crate::http::Response;
@@ -14,7 +13,6 @@ use crate::stock;
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "insights",
-    title: "GetItem with Contributor Insights",
     how: "32 connections ask for 8,191 cached items of 1 KB by Zipf's law: the cheapest request shows the cost most. One node takes \
           short turns with Contributor Insights disabled and enabled. The ratio is to the mean of the turns before and after.",
     run,

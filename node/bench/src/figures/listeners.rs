@@ -17,7 +17,6 @@ use crate::side::Side;
 /// A stream.
 pub const STREAM: Figure = Figure {
     name: "stream",
-    title: "PutItem into a table with a stream",
     how: "Two nodes on the server's core, the table of one with a stream that shows whole items. 32 keep-alive \
           connections put new items of 1 KB, into the one, the other and the one again; the ratio is that of the \
           CPU time of a request, with / mean of those without, and the guard is without / without.",
@@ -30,7 +29,6 @@ pub const STREAM: Figure = Figure {
 /// A global index.
 pub const INDEX: Figure = Figure {
     name: "index",
-    title: "PutItem into a table with a global index",
     how: "As with a stream; the index holds whole items, by another key. A turn ends once all of them are in the index.",
     run: |bench| {
         compare(bench, Session::create_indexed_table, until_applied, Goal::at_most(2.2, 3.0))

@@ -11,7 +11,6 @@ use crate::stock;
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "memory",
-    title: "Resident memory",
     how: "A node is filled with items of 1 KB by BatchWriteItem from 8 connections, and left alone until \
           it has nothing to do. From its resident memory, the write buffer (128 MiB) and the block cache \
           (64 MiB) that it is configured with are subtracted, and the rest is divided by the items. Another node \

@@ -16,7 +16,6 @@ use crate::{clock, stock};
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "overload",
-    title: "Overload",
     how: "The peak is the rate of 64 connections that ask as fast as the node answers. A connection carries one \
           request at a time, so clients that ask for more open more: 3 and 10 times as many ask in the same way. \
           Goodput is what is answered within a second. In turns peak, overload, peak. Between the last two, 64 threads \

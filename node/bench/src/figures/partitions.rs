@@ -15,7 +15,6 @@ use crate::process::Server;
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "partitions",
-    title: "Many partitions, three replicas",
     how: "Three processes on both cores have tables of one partition each. The share of a core that each node \
           uses while no client sends a request, once the groups sleep. Then a node is killed, and 16 clients of the \
           others write to each table until it takes the write: from the moment of the kill. Last, all three are \

@@ -19,7 +19,6 @@ use crate::side::Side;
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "put-rate",
-    title: "Durable PutItem, 64 clients",
     how: "64 keep-alive connections put new items of 1 KB, each acknowledged after its sync. The bare \
           program appends batches to a file that was written before, syncs each once, and puts its items \
           into fjall without a sync: as many items a batch, and as many bytes, as the node's log just had \

@@ -13,7 +13,6 @@ use crate::{figures::work, stock};
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "read-cpu",
-    title: "CPU of a GetItem",
     how: "32 keep-alive connections ask for 1,000 items of 1 KB, strongly consistent, all in the cache, \
           signatures sent but not checked. The bare program is an axum handler that reads the same \
           request and returns the bytes of one of the node's replies, headers included. In turns echo, \

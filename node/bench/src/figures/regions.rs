@@ -7,12 +7,11 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use super::archive::{Admin, until};
-use super::lag::{CONNECTIONS, WRITES_PER_SECOND, ask};
-use super::work::NewItems;
+use super::work::{CONNECTIONS, NewItems, WRITES_PER_SECOND};
 use crate::bench::{Bench, say};
 use crate::clock;
 use crate::cluster::{Cluster, Region};
-use crate::dynamo::{Session, TABLE, contains, must_be_ok, must_be_put};
+use crate::dynamo::{Session, TABLE, ask, contains, must_be_ok, must_be_put};
 use crate::error::{Error, Result, io};
 use crate::figure::{Basis, Figure, Goal, Row};
 use crate::line::Line;
@@ -23,7 +22,6 @@ use crate::stats::quantile;
 /// Both.
 pub const LAG: Figure = Figure {
     name: "region-lag",
-    title: "From a write to another region",
     how: "Two clusters of three processes each, on both cores, joined by a proxy that delays by 40 ms each way. 32 connections \
           put 2,000 new items of 1 KB a second in one, by a schedule. One more puts a key every 10 ms, and another asks the \
           other region for it until it is there. The lag is the time from the reply to the write until then, less the 40 ms. \

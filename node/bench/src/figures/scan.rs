@@ -12,7 +12,6 @@ use crate::item::ITEM_BYTES;
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "scan",
-    title: "Scan of a whole table",
     how: "One client reads a table of items of 1 KB, page after page, in one segment, and counts the items. \
           Item bytes by the service's rule, divided by the CPU time of the node. In turns without and with a \
           FilterExpression that looks at one number of each item and lets all pass.",

@@ -7,39 +7,26 @@ use std::time::Duration;
 
 use super::work::{Echoes, Gets};
 use crate::bench::{Bench, say};
-use crate::dynamo::{Requests, Session, TABLE, must_be_ok, must_be_put};
-use crate::error::{Error, Result, io};
+use crate::dynamo::{Requests, Session, TABLE, must_be_ok};
+use crate::error::{Result, io};
 use crate::figure::{Basis, Figure, Goal, Row};
 use crate::http::Response;
 use crate::load::{Fleet, Until, Work};
 use crate::process::Server;
 use crate::side::Side;
-use crate::{clock, item, proc, stats, stock};
+use crate::{clock, proc, stock};
 
 /// An answer from the cache.
 pub const HIT: Figure = Figure {
     name: "sidecar-hit",
-    title: "A hit in a sidecar",
     how: "As for the CPU of a GetItem, eventually consistent, with a sidecar in the place of the node. For latency, one \
           connection asks a sidecar on the client's core.",
     run: hit,
 };
 
-/// Nodes on other hosts.
-pub const DISTANT: Figure = Figure {
-    name: "sidecar-distant",
-    title: "A sidecar half a millisecond from its nodes",
-    how: "Three nodes on the server's core, each behind a proxy that delays by 0.5 ms each way; the sidecar is on the client's. \
-          One connection reads items of 1 KB, in turns through a proxy, from the cache, and each for the first time through the \
-          sidecar. Then each of these items is changed once, and the sidecar is asked until it has the new one: that is timed from \
-          the acknowledgement, and includes the read that follows the invalidation.",
-    run: distant,
-};
-
 /// Sidecars that do nothing.
 pub const IDLE: Figure = Figure {
     name: "sidecar-idle",
-    title: "2,000 idle sidecars",
     how: "An idle sidecar is an open stream of invalidations: 2,000 connections hold one each at one node, for 15 s. Memory is that of \
           a real sidecar which has read 100 items.",
     run: idle,
@@ -115,72 +102,6 @@ fn hit(bench: &Bench) -> Result<Vec<Row>> {
         Row::sampled("p50", "us", Basis::Wall, p50).held_to(Goal::at_most(60.0, 120.0)),
         Row::sampled("p99", "us", Basis::Wall, p99).held_to(Goal::at_most(250.0, 500.0)),
     ])
-}
-
-fn distant(bench: &Bench) -> Result<Vec<Row>> {
-    let (cluster, lines) = bench.distant_cluster(Duration::from_micros(500))?;
-    let (node, line) =
-        cluster.nodes().first().zip(lines.first()).ok_or(Error::Http("there is no node"))?;
-    let (count, cached) = (bench.scale.choose(200, 500, 1_000), 100);
-    let items = cached + count * bench.scale.pairs() as u64;
-    fill(node, items)?;
-    let sidecar = bench.sidecar(line.address())?;
-    let mut direct = Fleet::open(line.address(), 1, 0)?;
-    let (mut hits, mut misses) =
-        (Fleet::open(sidecar.address(), 1, 0)?, Fleet::open(sidecar.address(), 1, cached)?);
-    hits.closed(WARM_UP, &gets(cached))?;
-    let p50 = |fleet: &mut Fleet, keys| {
-        fleet.closed(Until::Requests(count), &gets(keys)).map(|it| it.micros(0.5))
-    };
-    let (mut of_hits, mut of_misses) = (Vec::new(), Vec::new());
-    for pair in 1..=bench.scale.pairs() {
-        let (before, hit, miss) =
-            (p50(&mut direct, items)?, p50(&mut hits, cached)?, p50(&mut misses, items)?);
-        let without = (before + p50(&mut direct, items)?) / 2.0;
-        say(&format!(
-            "pair {pair}: hit {hit:.0}, miss {miss:.0}, without a sidecar {without:.0} us"
-        ));
-        of_hits.push(hit / without);
-        of_misses.push(miss / without);
-    }
-    let lags = invalidations(cluster.leader()?, &sidecar, items)?;
-    Ok(vec![
-        Row::sampled("p50 of a hit / without a sidecar", "x", Basis::Wall, of_hits)
-            .held_to(Goal::at_most(0.1, 0.2)),
-        Row::sampled("p50 of a miss / without a sidecar", "x", Basis::Wall, of_misses)
-            .held_to(Goal::at_most(1.0, 1.1)),
-        Row::single(
-            "from a write to its being read, p99",
-            "ms",
-            Basis::Wall,
-            stats::quantile(&lags, 0.99),
-        )
-        .held_to(Goal::at_most(20.0, 100.0)),
-    ])
-}
-
-/// Changes each item once. Returns the milliseconds until the sidecar has it, sorted.
-fn invalidations(node: &Server, sidecar: &Server, items: u64) -> Result<Vec<f64>> {
-    let (mut writer, mut reader) =
-        (Session::open(node.address())?, Session::open(sidecar.address())?);
-    let (limit, mut scratch, mut lags) = (Duration::from_secs(30), Vec::new(), Vec::new());
-    for number in 0..items {
-        must_be_put(&writer.connection.call(writer.requests.put_item(number, 1))?)?;
-        let began = clock::now();
-        while !item::is_in(
-            number,
-            1,
-            reader.connection.call(reader.requests.get_item_eventually(number))?.body,
-            &mut scratch,
-        ) {
-            if clock::now() > began + limit {
-                return Err(Error::TooLong { what: "an invalidation", seconds: limit.as_secs() });
-            }
-        }
-        lags.push(clock::now().saturating_duration_since(began).as_secs_f64() * 1e3);
-    }
-    lags.sort_by(f64::total_cmp);
-    Ok(lags)
 }
 
 fn idle(bench: &Bench) -> Result<Vec<Row>> {

@@ -22,7 +22,6 @@ use crate::{clock, stock};
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "size",
-    title: "Ten times the items",
     how: "Two nodes have 1 and 10 million items of 1 KB. The disk of the larger is \
           looked at twice a second while it is filled, and after 3 s of rest. In turns, 32 connections get 1,000 random items, \
           whose blocks fit the cache, get any, and put new ones. Then the larger is killed and started again.",

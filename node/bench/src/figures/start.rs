@@ -12,12 +12,10 @@ use crate::error::Result;
 use crate::figure::{Basis, Figure, Goal, Row};
 use crate::load::{Fleet, Until, Work};
 use crate::process::Server;
-use crate::strace::Trace;
 
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "start",
-    title: "Start",
     how: "From the start of the process to the first reply to a ListTables, on both cores: on a new \
           directory; on one that holds a table and was stopped in order; and after SIGKILL while 64 \
           connections wrote, after which 1,000 of the acknowledged items are read back.",
@@ -54,26 +52,13 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
         killed.add(started)?;
     }
     say(&format!("after SIGKILL: {:?} ms", killed.millis));
-    let syncs = syncs_of_first_start(bench)?;
     let items = format!("{} items", stock.items);
     let written = format!("{} items acknowledged before the last start", acknowledged.len());
     Ok(vec![
-        empty.row("start on a new directory", None, syncs),
+        empty.row("start on a new directory", None, String::new()),
         full.row("start with a table", Goal::at_most(400.0, 1_000.0), items),
         killed.row("start after SIGKILL under load", Goal::at_most(2_000.0, 6_000.0), written),
     ])
-}
-
-/// How often a first start waits for the disk: what makes it slow where the disk is.
-fn syncs_of_first_start(bench: &Bench) -> Result<String> {
-    if !Trace::is_possible() {
-        return Ok(String::new());
-    }
-    let began = clock::wall();
-    let (node, trace) = bench.node_traced(&bench.fresh("start-traced"), "fdatasync,fsync")?;
-    let serves = clock::wall();
-    node.stop()?;
-    Ok(format!("{} syncs", trace.count(began, serves)?))
 }
 
 /// What several starts took.

@@ -1,17 +1,16 @@
 //! What the class for infrequent access saves, and what it costs.
 
-use std::process::Command;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
+use fastrand::Rng;
 use serde_json::{Map, Value, json};
 
 use super::archive::Admin;
-use super::lag::ask;
 use crate::bench::Bench;
 use crate::clock;
-use crate::dynamo::{Session, TABLE, contains, is_throttled, must_be_ok};
-use crate::error::{Error, Result, io};
+use crate::dynamo::{Session, TABLE, ask, contains, is_throttled, must_be_ok};
+use crate::error::{Error, Result};
 use crate::figure::{Basis, Figure, Goal, Row};
 use crate::load::{Outcome, Pace, Until, drive};
 use crate::process::Server;
@@ -19,15 +18,15 @@ use crate::process::Server;
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "table-class",
-    title: "The class for infrequent access",
-    how: "Two nodes get the same 100,000 items, and one table then changes its class. The items are the records of packages that \
-          `cargo metadata` prints for this repository, again and again under new keys; together they are far larger than a dictionary. \
+    how: "Two nodes get the same 100,000 items, and one table then changes its class. The items are random orders of about 1.5 KB, and no two are the same: \
+          ids, amounts and times are drawn, and words come from a vocabulary of 5,000. \
           Disk is that of the store's tables, without journals. 8 clients use random keys, at both nodes in turns.",
     run,
 };
 
 pub(super) const CLIENTS: usize = 8;
 const BATCH: usize = 25;
+const WORDS: u64 = 5_000;
 
 fn typed(plain: &Value) -> Value {
     match plain {
@@ -42,15 +41,38 @@ fn typed(plain: &Value) -> Value {
     }
 }
 
-fn records() -> Result<Vec<String>> {
-    let output =
-        Command::new("cargo").args(["metadata", "--format-version=1", "--locked"]).output();
-    let all: Value = serde_json::from_slice(&output.map_err(io("run cargo metadata"))?.stdout)?;
-    let packages = all
-        .get("packages")
-        .and_then(Value::as_array)
-        .ok_or(Error::MissingItems("cargo metadata"))?;
-    Ok(packages.iter().map(|it| format!(r#""record":{}"#, typed(it))).collect())
+/// A word of the vocabulary. The first ones are the most frequent.
+fn word(random: &mut Rng) -> String {
+    let rank = random.u64(1..=WORDS);
+    let mut letters = Rng::with_seed(random.u64(..rank));
+    (0..letters.usize(3..10)).map(|_| letters.lowercase()).collect()
+}
+
+fn text(random: &mut Rng, words: usize) -> String {
+    (0..words).map(|_| word(random)).collect::<Vec<_>>().join(" ")
+}
+
+/// The attributes of the order with this number.
+fn order(number: usize) -> String {
+    let random = &mut Rng::with_seed(number as u64);
+    let line = |random: &mut Rng| {
+        json!({
+            "product": format!("SKU-{:06}", random.u32(..200_000)),
+            "description": text(random, 8),
+            "quantity": random.u8(1..5),
+            "priceCents": random.u32(100..50_000),
+        })
+    };
+    let order = json!({
+        "customer": format!("{:032x}", random.u128(..)),
+        "payment": format!("{:032x}", random.u128(..)),
+        "status": random.choice(["PLACED", "PAID", "SHIPPED", "DELIVERED"]),
+        "createdAt": random.u64(1_700_000_000_000..1_800_000_000_000),
+        "address": {"name": text(random, 2), "street": text(random, 3), "postcode": random.u32(..100_000)},
+        "lines": (0..random.u8(3..13)).map(|_| line(random)).collect::<Value>(),
+        "note": text(random, 20),
+    });
+    format!(r#""order":{}"#, typed(&order))
 }
 
 /// Sends requests with these members, each until it is wholly done.
@@ -101,13 +123,12 @@ fn table_bytes(data: &std::path::Path) -> f64 {
 }
 
 fn run(bench: &Bench) -> Result<Vec<Row>> {
-    let (records, items) = (records()?, bench.scale.choose(20_000, 100_000, 100_000));
-    let record = |at: usize| records.get(at % records.len()).cloned().unwrap_or_default();
+    let items = bench.scale.choose(20_000, 100_000, 100_000);
     let folders = ["standard", "infrequent"].map(|name| bench.fresh(name));
     let nodes @ [_, infrequent] = &[bench.node(&folders[0])?, bench.node(&folders[1])?];
     for node in nodes {
         Session::open(node.address())?.create_table(TABLE)?;
-        fill(node, items, record)?;
+        fill(node, items, order)?;
     }
     let (class, began) = (
         format!(r#""TableName":"{TABLE}","TableClass":"STANDARD_INFREQUENT_ACCESS""#),
@@ -133,7 +154,7 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
             let rest = match operation {
                 "GetItem" => format!(r#""Key":{{{key}}}"#),
                 "Scan" => format!(r#""Limit":20,"ExclusiveStartKey":{{{key}}}"#),
-                _ => format!(r#""Item":{{{key},{}}}"#, record(at + 1)),
+                _ => format!(r#""Item":{{{key},{}}}"#, order(fastrand::usize(items..))),
             };
             format!(r#""TableName":"{TABLE}",{rest}"#)
         };
@@ -142,8 +163,9 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
             let outcome = send(node, operation, Until::Elapsed(Duration::from_secs(1)), members)?;
             Ok::<_, Error>(node.usage()?.since(&before).micros_each(outcome.requests))
         };
-        let ratios =
-            (0..5).map(|_| Ok(cpu(infrequent)? / cpu(&nodes[0])?)).collect::<Result<_>>()?;
+        let ratios = (0..bench.scale.pairs())
+            .map(|_| Ok(cpu(infrequent)? / cpu(&nodes[0])?))
+            .collect::<Result<_>>()?;
         rows.push(
             Row::sampled(format!("CPU of {operation} / STANDARD"), "x", Basis::Cpu, ratios)
                 .held_to(Goal::at_most(1.5, 1.5))

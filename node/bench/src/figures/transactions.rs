@@ -12,31 +12,18 @@ use crate::http::{Connection, Response};
 use crate::item;
 use crate::load::{Fleet, Until, Work};
 use crate::side::Side;
-use crate::stock::fill;
 
-/// Writes.
-pub const WRITE: Figure = Figure {
+/// See the module.
+pub const FIGURE: Figure = Figure {
     name: "transact-write",
-    title: "TransactWriteItems of two items in two partitions",
     how: "One node. Each transaction has a token, and puts a new item of 1 KB into each of two tables; in turns with it, PutItem puts \
           as many. CPU and bytes are measured with 32 connections. Latency is that of one connection with transactions, and of two \
           with PutItem. The deletion of a row ten minutes later is not counted.",
-    run: write,
-};
-
-/// Reads.
-pub const GET: Figure = Figure {
-    name: "transact-get",
-    title: "TransactGetItems of ten items",
-    how: "One node, 32 connections, items of 1 KB that are in the cache and do not change. In turns with a strongly consistent \
-          BatchGetItem of the same items.",
-    run: get,
+    run,
 };
 
 const CONNECTIONS: usize = 32;
 const OTHER: &str = "other";
-const KEYS: u64 = 1_000;
-const READ_AT_ONCE: u64 = 10;
 
 /// Appends what `put` does for each of these, with commas between.
 fn put_each<T>(
@@ -85,7 +72,7 @@ fn logged(address: SocketAddr) -> Result<f64> {
         .ok_or_else(|| wrong("metrics", &reply, "it should count bytes"))
 }
 
-fn write(bench: &Bench) -> Result<Vec<Row>> {
+fn run(bench: &Bench) -> Result<Vec<Row>> {
     let node = bench.node(&bench.fresh("transact-write"))?;
     let admin = node.admin_address()?;
     let mut session = Session::open(node.address())?;
@@ -121,69 +108,5 @@ fn write(bench: &Bench) -> Result<Vec<Row>> {
         Row::sampled("bytes of the log / those of two PutItem", "x", Basis::Count, bytes)
             .held_to(Goal::at_most(2.3, 3.0)),
         Row::sampled("CPU of a transaction", "us", Basis::Cpu, ours.micros).noted(note),
-    ])
-}
-
-/// Reads ten items, by a transaction or by a batch.
-struct Tens {
-    is_transaction: bool,
-}
-
-impl Tens {
-    fn keys(number: u64) -> std::ops::Range<u64> {
-        let first = number * READ_AT_ONCE % KEYS;
-        first..first + READ_AT_ONCE
-    }
-}
-
-impl Work for Tens {
-    fn request<'a>(&self, number: u64, requests: &'a mut Requests) -> &'a [u8] {
-        let (operation, [start, before, after, end]) = if self.is_transaction {
-            let before = format!(r#"{{"Get":{{"TableName":"{TABLE}","Key":{{"#);
-            ("TransactGetItems", [r#""TransactItems":["#.into(), before, "}}}".into(), "]".into()])
-        } else {
-            let start = format!(r#""RequestItems":{{"{TABLE}":{{"ConsistentRead":true,"Keys":["#);
-            ("BatchGetItem", [start, "{".into(), "}".into(), "]}}".into()])
-        };
-        requests.make(operation, |body| {
-            body.extend_from_slice(start.as_bytes());
-            put_each(Self::keys(number), body, |key, body| {
-                body.extend_from_slice(before.as_bytes());
-                item::put_key(key, body);
-                body.extend_from_slice(after.as_bytes());
-            });
-            body.extend_from_slice(end.as_bytes());
-        })
-    }
-
-    fn check(&self, _number: u64, reply: &Response<'_>, _scratch: &mut Vec<u8>) -> Result<()> {
-        must_be_ok("a read of ten items", reply)?;
-        let has_all = reply.body.len() as u64 >= READ_AT_ONCE * item::ITEM_BYTES;
-        if has_all {
-            Ok(())
-        } else {
-            Err(wrong("a read of ten items", reply, "it should hold them"))
-        }
-    }
-}
-
-fn get(bench: &Bench) -> Result<Vec<Row>> {
-    let node = bench.node(&bench.fresh("transact-get"))?;
-    Session::open(node.address())?.create_table(TABLE)?;
-    fill(&mut Fleet::open(node.address(), 1, 0)?, KEYS)?;
-    let count = Until::Requests(bench.scale.choose(2_000, 8_000, 20_000));
-    let mut batches = Side::open(&node, CONNECTIONS, 0, Tens { is_transaction: false })?;
-    let mut ours = Side::open(&node, CONNECTIONS, 0, Tens { is_transaction: true })?;
-    ours.warm_up(count)?;
-    let mut ratios = Vec::new();
-    for pair in 1..=bench.scale.pairs() {
-        let (batch, transaction) = (batches.turn(count)?.micros, ours.turn(count)?.micros);
-        say(&format!("pair {pair}: {transaction:.1} us, as a batch {batch:.1} us"));
-        ratios.push(transaction / batch);
-    }
-    Ok(vec![
-        Row::sampled("CPU / that of a BatchGetItem", "x", Basis::Cpu, ratios)
-            .held_to(Goal::at_most(2.0, 3.0)),
-        Row::sampled("CPU of a transaction", "us", Basis::Cpu, ours.micros),
     ])
 }

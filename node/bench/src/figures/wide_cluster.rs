@@ -2,17 +2,15 @@
 
 use std::time::Duration;
 
-use super::lag::ask;
 use crate::bench::Bench;
 use crate::clock;
-use crate::dynamo::{Session, TABLE};
+use crate::dynamo::{Session, TABLE, ask};
 use crate::error::{Error, Result};
 use crate::figure::{Basis, Figure, Row};
 
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "wide-cluster",
-    title: "One cluster in three regions",
     how: "Proxies add a round trip of 40 ms between any two of three nodes. A client next to the leader of a partition and one next to a \
           follower write one item in turns, and the other one must then read that value consistently. At last the leader is killed.",
     run,

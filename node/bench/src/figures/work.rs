@@ -8,6 +8,11 @@ use crate::http::Response;
 use crate::item;
 use crate::load::Work;
 
+/// The connections of the load under which lags are measured.
+pub(super) const CONNECTIONS: usize = 32;
+/// Its rate.
+pub(super) const WRITES_PER_SECOND: f64 = 2_000.0;
+
 /// GetItem, strongly consistent, of items 0 to `keys` in turn.
 pub struct Gets {
     /// How many items there are.

@@ -3,9 +3,8 @@
 use std::net::SocketAddr;
 use std::sync::LazyLock;
 
-use crate::dynamo::{Session, TABLE, must_be_ok};
+use crate::dynamo::{Session, TABLE, ask, must_be_ok};
 use crate::error::{Error, Result};
-use crate::figures::lag::ask;
 use crate::postgres::Wire;
 
 /// Items with one partition key.

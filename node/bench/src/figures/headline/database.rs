@@ -1,6 +1,5 @@
 //! A filled database with its clients, and what a turn of requests costs it.
 
-use std::process::{Command, Stdio};
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
@@ -10,16 +9,12 @@ use crate::bench::say;
 use crate::clock;
 use crate::cluster::Cluster;
 use crate::error::{Error, Result};
-use crate::figure::{Basis, Row};
 use crate::load::{Outcome, Pace, Until, drive};
 use crate::postgres::Postgres;
 use crate::proc::Usage;
 use crate::process::Server;
 
 const CLIENTS: usize = 64;
-pub(super) const COUNTED_RATE: f64 = 1_000.0;
-const COUNTS: [(&str, &str); 2] =
-    [("raw_syscalls:sys_enter", "system calls"), ("sock:sock_send_length", "messages")];
 /// What a database does this long after a turn is a part of its cost, and does not slow the others.
 const REST: Duration = Duration::from_secs(1);
 
@@ -33,7 +28,6 @@ pub(super) struct Database {
 pub(super) struct Turn {
     pub(super) outcome: Outcome,
     pub(super) cpu_micros: f64,
-    pub(super) switches: f64,
 }
 
 impl Database {
@@ -93,63 +87,7 @@ impl Database {
             .collect();
         Ok(Turn {
             cpu_micros: spent.iter().map(|it| it.micros_each(outcome.requests)).sum(),
-            switches: spent.iter().map(|it| it.switches as f64 / outcome.requests as f64).sum(),
             outcome,
         })
-    }
-
-    /// No rows if `perf` is missing, or may not count.
-    pub(super) fn count(&mut self, what: &str, operation: Operation) -> Result<Vec<Row>> {
-        let (processes, seconds) =
-            (self.processes.iter().map(u32::to_string).collect::<Vec<_>>().join(","), 3_u32);
-        let mut perf = Command::new("perf");
-        perf.args([
-            "stat",
-            "-x,",
-            "-e",
-            &COUNTS.map(|it| it.0).join(","),
-            "-p",
-            &processes,
-            "sleep",
-            &seconds.to_string(),
-        ]);
-        let pace = Pace::Scheduled {
-            rate: COUNTED_RATE,
-            length: Duration::from_secs(seconds.into()) + 2 * REST,
-        };
-        let output = std::thread::scope(|scope| {
-            let counting = scope.spawn(|| {
-                clock::wait_until(clock::now() + REST);
-                perf.stdin(Stdio::null()).output()
-            });
-            self.turn(pace, &[operation]).map(|_| counting.join().expect("it does not panic"))
-        })?;
-        let text = output.map_or_else(
-            |error| error.to_string(),
-            |it| String::from_utf8_lossy(&it.stderr).into_owned(),
-        );
-        let row = |(event, name): (&str, &str)| {
-            let count: f64 = text
-                .lines()
-                .find(|line| line.contains(&format!(",{event},")))?
-                .split(',')
-                .next()?
-                .parse()
-                .ok()?;
-            Some(
-                Row::single(
-                    format!("{what}: {name}"),
-                    "each",
-                    Basis::Count,
-                    count / COUNTED_RATE / f64::from(seconds),
-                )
-                .shown(),
-            )
-        };
-        let rows: Vec<_> = COUNTS.into_iter().filter_map(row).collect();
-        if rows.len() < COUNTS.len() {
-            say(&format!("IMPORTANT: perf has not counted: {text}"));
-        }
-        Ok(rows)
     }
 }

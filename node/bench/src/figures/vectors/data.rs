@@ -1,6 +1,6 @@
 //! Embeddings of length 1, and the true answers to searches in them.
 
-use crate::bench::{Bench, say};
+use crate::bench::Bench;
 use crate::error::{Result, io};
 
 pub(super) const DIMENSIONS: usize = 384;
@@ -24,27 +24,16 @@ pub(super) fn dot(left: &Vector, right: &Vector) -> f32 {
     sums.iter().sum()
 }
 
-fn rotated(mut vector: Vector, places: usize) -> Vector {
-    vector.rotate_left(places);
-    vector
-}
-
 impl Data {
-    /// So many copies of the embeddings; `None` if no file is named.
-    pub(super) fn read(bench: &Bench, copies: usize) -> Result<Option<Self>> {
-        let Some(path) = std::env::var_os("STATOR_EMBEDDINGS") else {
-            say("IMPORTANT: left out, because STATOR_EMBEDDINGS names no file");
-            return Ok(None);
-        };
-        let bytes = std::fs::read(path).map_err(io("read STATOR_EMBEDDINGS"))?;
+    pub(super) fn read(bench: &Bench) -> Result<Self> {
+        let path = std::env::var_os("STATOR_EMBEDDINGS").unwrap_or_default();
+        let bytes =
+            std::fs::read(path).map_err(io("read STATOR_EMBEDDINGS, which `.ci/vectors` sets"))?;
         let floats: Vec<_> = bytes.as_chunks().0.iter().map(|it| f32::from_le_bytes(*it)).collect();
         let all = floats.as_chunks().0.iter();
         let originals = all.clone().skip(SEARCHES).take(bench.scale.choose(5_000, 50_000, 50_000));
-        let vectors: Vec<_> =
-            originals.flat_map(|it| (0..copies).map(|copy| rotated(*it, copy))).collect();
-        let searched = all.take(SEARCHES).enumerate();
-        let mut best: Vec<_> =
-            searched.map(|(at, it)| (rotated(*it, at % copies), [f32::MIN; RESULTS])).collect();
+        let vectors: Vec<_> = originals.copied().collect();
+        let mut best: Vec<_> = all.take(SEARCHES).map(|it| (*it, [f32::MIN; RESULTS])).collect();
         for vector in &vectors {
             for (search, products) in &mut best {
                 let product = dot(search, vector);
@@ -54,9 +43,9 @@ impl Data {
                 }
             }
         }
-        Ok(Some(Self {
+        Ok(Self {
             vectors,
             searches: best.into_iter().map(|(it, [last, ..])| (it, last)).collect(),
-        }))
+        })
     }
 }
