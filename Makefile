@@ -3,6 +3,7 @@
 .DEFAULT_GOAL := help
 SHELL := bash
 STAGE := .ci/stage
+MIRROR := python3 .ci/mirror.py
 # Tests must not share the machine with a build.
 .NOTPARALLEL:
 
@@ -30,19 +31,21 @@ remaining-tests: clients
 
 .PHONY: planted
 planted: ## Make defects on purpose, one after the other, and have the simulator find each
-	@$(STAGE) planted cargo test --locked --workspace --test planted -- --nocapture
+	@$(STAGE) planted $(MIRROR) cargo test --locked --workspace --test planted -- --nocapture
 
 .PHONY: lint
-lint: ## Check format, lints and types in all languages, and links; changes no source
+lint: ## Check format, lints and types in all languages, links, and generated figures; changes no source
 	@$(STAGE) format cargo fmt --all --check
 	@$(STAGE) lint .ci/lint
 	@$(STAGE) links python3 .ci/links.py
-	@source .ci/lib && $(STAGE) clippy python3 .ci/cached_cargo.py clippy clippy --locked --workspace --all-targets -- -D warnings
+	@$(STAGE) pages python3 .ci/acceptance/pages.py --check
+	@$(STAGE) clippy $(MIRROR) cargo clippy --locked --workspace --all-targets -- -D warnings
 
 .PHONY: fix
-fix: ## Format the code and apply the fixes that clippy is sure of
+fix: ## Format the code, apply the fixes that clippy is sure of, and write the pages of figures
 	cargo clippy --fix --allow-dirty --allow-staged --workspace --all-targets
 	cargo fmt --all
+	python3 .ci/acceptance/pages.py
 
 .PHONY: deny
 deny: ## Check licences, sources and duplicates of dependencies
@@ -68,8 +71,8 @@ release: ## Write archive, wheel, npm package, images, chart and install.yaml to
 	@.ci/release/build
 
 .PHONY: accept
-accept: clients optimized ## Run the tests at the counts of acceptance and write docs/internals/evidence.md
-	@.ci/accept
+accept: ## Run the long tests, and write docs/internals/evidence.md (ARGS="--candidate HEAD --minutes 60"; see .ci/accept --help)
+	@.ci/accept $(ARGS)
 
 .PHONY: soak
 soak: clients ## Repeat the crash test and random operations with new seeds until one fails
@@ -81,12 +84,8 @@ fuzz: ## Fuzz readers of foreign bytes, guided by coverage, each for MINUTES=5
 	@.ci/fuzz each $(MINUTES)
 
 .PHONY: bench
-bench: ## Measure the optimised node against bare programs and write docs/reference/BENCHMARKS.md
-	@$(STAGE) build .ci/optimize
-	@$(STAGE) peer .ci/dynoxide
-	@$(STAGE) cli cargo build --release --locked -p stator-cli
-	@$(STAGE) bench .ci/with-release 698c14bd cargo run --release --locked --quiet -p stator-bench -- run \
-	  --node target/optimized/stator-node --page docs/reference/BENCHMARKS.md
+bench: ## Measure the optimised node, and write docs/reference/BENCHMARKS.md (ARGS as for accept)
+	@.ci/accept --bench $(ARGS)
 
 PROFILE ?= dev
 .PHONY: cluster
@@ -95,7 +94,7 @@ cluster: ## Start a Kubernetes cluster of three zones with what is built here (C
 	@$(STAGE) install e2e/cluster/install $(PROFILE)
 
 .PHONY: e2e
-e2e: ## Run the tests on that cluster that CI runs for this commit (TESTS=NAME for others)
+e2e: ## Run the tests on that cluster that CI runs (TESTS=NAME for others)
 	@$(STAGE) e2e e2e/cluster/test $(TESTS)
 
 .PHONY: cluster-down

@@ -2,13 +2,15 @@
 
 Rust has no way for a running test to be skipped. So a test that lacks something prints a line
 `skipped: REASON` and returns, and here it counts as skipped. The exit code is 1 if a test failed,
-ran twice, or none passed.
+ran twice, or none passed. Tests of a second or more are added to the file STATOR_TIMES.
 """
 
 from __future__ import annotations
 
+import os
 import re
 import sys
+import time
 from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
@@ -46,6 +48,10 @@ def main(files: list[Path]) -> int:
     runs = Counter(result.name for result in results)
     problems += [f"ran {count} times: {name}" for name, count in runs.items() if count > 1]
     problems += [f"failed: {it.name} {it.reason}" for it in results if it.outcome == "failed"]
+
+    with open(os.environ.get("STATOR_TIMES", os.devnull), "a") as times:
+        for result in (result for result in results if result.seconds >= 1):
+            print(f"{time.time():.0f}\ttest\t{result.name}\t{result.seconds:.0f}", file=times)
 
     print("\nslowest tests:")
     for result in sorted(results, key=lambda it: -it.seconds)[:SLOWEST]:

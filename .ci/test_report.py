@@ -49,3 +49,12 @@ def test_no_tests_or_a_missing_report_fail_the_run(tmp_path, capsys):
     assert run(tmp_path, capsys)[0] == 1
     assert run(tmp_path, capsys, ("good", ""))[0] == 0
     assert report.main([tmp_path / "junit.xml", tmp_path / "missing.xml"]) == 1
+
+
+def test_the_times_of_slow_tests_are_kept(tmp_path, monkeypatch):
+    monkeypatch.setenv("STATOR_TIMES", str(tmp_path / "times"))
+    file = tmp_path / "junit.xml"
+    cases = '<testcase classname="it" name="a" time="7.2"/><testcase name="b" time="0.1"/>'
+    file.write_text(f"<testsuite>{cases}</testsuite>")
+    report.main([file])
+    assert (tmp_path / "times").read_text().split("\t")[1:] == ["test", "it a", "7\n"]

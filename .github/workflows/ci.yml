@@ -11,9 +11,6 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
-        with:
-          # The number of commits decides which long tests have their turn.
-          fetch-depth: 0
       - uses: actions/setup-go@v5
         with:
           go-version-file: e2e/cluster/offline/programs/go.mod

@@ -1,5 +1,5 @@
-//! What may happen to a cluster that lives long. These tests take long as well, so they take turns in CI, and `make accept` runs
-//! them all. Some need hosts that are containers, as those of `make cluster` are.
+//! What may happen to a cluster that lives long. These tests take long as well, so only `.ci/accept kubernetes-long` runs
+//! them. Some need hosts that are containers, as those of `make cluster` are.
 
 mod archive;
 mod bad_day;

@@ -2,7 +2,7 @@
 
 use stator_sim::forming::{Seen, run};
 
-use crate::number;
+use crate::{number, seeds_of_shard};
 
 /// Seeds of every day.
 const SEEDS: u64 = 1_500;
@@ -14,7 +14,7 @@ fn whatever_fails_there_is_one_cluster_and_all_nodes_are_in_it() {
     let one = number("STATOR_SEED");
     let cases = SEEDS * number("STATOR_CASES").unwrap_or(1).max(1);
     let mut total = Seen::default();
-    for seed in one.map_or(0..cases, |seed| seed..seed + 1).chain(KEPT) {
+    for seed in one.map_or(seeds_of_shard(cases), |seed| seed..seed + 1).chain(KEPT) {
         match run(seed) {
             Ok(seen) => total.add(&seen),
             Err(violation) => panic!("STATOR_SEED={seed}: {violation}"),

@@ -20,3 +20,9 @@ fn number(name: &str) -> Option<u64> {
     let text = std::env::var(name).ok()?;
     Some(text.parse().unwrap_or_else(|_| panic!("{name} is not a number: {text:?}")))
 }
+
+/// So many seeds, from 0 on. `STATOR_SHARD=2` has the next as many, and so on.
+fn seeds_of_shard(count: u64) -> std::ops::Range<u64> {
+    let shard = number("STATOR_SHARD").unwrap_or(1).max(1);
+    (shard - 1) * count..shard * count
+}

@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 use stator_sim::invariants::transactions::Figures;
 use stator_sim::{Failure, Plan, Summary, replay, run};
 
-use crate::number;
+use crate::{number, seeds_of_shard};
 
 /// Seeds of every day.
 const SEEDS: u64 = 1_500;
@@ -54,20 +54,21 @@ pub(crate) fn run_all(cases: u64, plan: fn(u64) -> Plan) -> Summary {
     sum_of(cases, |seed| run(&plan(seed)), |sum, one| add(sum, &one))
 }
 
-/// Runs seeds 0 to `cases` on all cores; stops at the first failure, or, if `STATOR_GO_ON` is set, prints
+/// Runs `cases` seeds on all cores; stops at the first failure, or, if `STATOR_GO_ON` is set, prints
 /// each and fails with the first in the end.
 pub(crate) fn sum_of<T: Default + Send>(
     cases: u64,
     run: impl Fn(u64) -> Result<T, Box<Failure>> + Sync,
     add: fn(&mut T, T),
 ) -> T {
-    let next = AtomicU64::new(0);
+    let seeds = seeds_of_shard(cases);
+    let next = AtomicU64::new(seeds.start);
     let total = Mutex::new(T::default());
     let failed = Mutex::new(None);
     let work = || {
         loop {
             let seed = next.fetch_add(1, Ordering::Relaxed);
-            if seed >= cases {
+            if seed >= seeds.end {
                 return;
             }
             match run(seed) {
@@ -78,7 +79,7 @@ pub(crate) fn sum_of<T: Default + Send>(
                     if std::env::var_os("STATOR_GO_ON").is_some() {
                         println!("seed {seed}: {:.400}", failure.violation.to_string());
                     } else {
-                        next.store(cases, Ordering::Relaxed);
+                        next.store(seeds.end, Ordering::Relaxed);
                     }
                     failed.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(failure);
                 }
