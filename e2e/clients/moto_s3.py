@@ -27,6 +27,7 @@ from moto.kinesis.models import Shard
 from moto.server import ThreadedMotoServer
 
 BUCKET = "archive"
+PAGE_RECORDS = 1_000
 EVERYTHING = {"Effect": "Allow", "Action": "*", "Resource": "*"}
 
 SHARDS = threading.Lock()
@@ -115,10 +116,12 @@ class Store:
             first = self.kinesis.get_shard_iterator(
                 **stream, ShardId=shard["ShardId"], ShardIteratorType="TRIM_HORIZON"
             )
-            page = self.kinesis.get_records(ShardIterator=first["ShardIterator"])
-            while page["Records"]:
+            position, count = first["ShardIterator"], PAGE_RECORDS
+            # While writers go on, an empty page may never come.
+            while count == PAGE_RECORDS:
+                page = self.kinesis.get_records(ShardIterator=position, Limit=PAGE_RECORDS)
                 found += [json.loads(record["Data"]) for record in page["Records"]]
-                page = self.kinesis.get_records(ShardIterator=page["NextShardIterator"])
+                position, count = page["NextShardIterator"], len(page["Records"])
         return json.dumps(found)
 
 
