@@ -347,7 +347,7 @@ pub(crate) fn full_bounds(
     (start, end)
 }
 
-/// Whether no key can lie between the bounds. `BTreeMap` panics on such bounds and fjall has not
+/// Whether no key can lie between the bounds. The map in memory panics on such bounds and fjall has not
 /// documented what it does, so they go to neither.
 pub(crate) fn is_empty_range(start: &Bound<Vec<u8>>, end: &Bound<Vec<u8>>) -> bool {
     match (start, end) {

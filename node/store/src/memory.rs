@@ -2,34 +2,36 @@
 //!
 //! Everything lies in memory. [`MemoryEngine::crash`] takes away what a crash may take away: of each
 //! keyspace the newest batches, as many as the seed says, but nothing that was persisted. Reads,
-//! views and drops behave as on disk. For the simulator and for tests; never used by a node.
+//! views and drops behave as on disk. For the simulator, for tests, and for `dev --in-memory`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Bound;
+use std::ops::{Bound, RangeBounds};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
+use rpds::RedBlackTreeMapSync;
 use stator_model::{TabletId, planted};
 
 use crate::batch::{Write, full_key};
 use crate::engine::{Ascending, check_tablet, full_bounds, is_empty_range, prefix_end};
 use crate::{Batch, Engine, Entries, Error, Ingestion, Pressure, ReadView, Result, Value};
 
-type Map = BTreeMap<Vec<u8>, Value>;
+/// Clones share their nodes, so the first write after a view or a persist copies one path and not the keyspace.
+type Map = RedBlackTreeMapSync<Vec<u8>, Value>;
 
 /// A change of one keyspace that a crash takes away as a whole.
 #[derive(Clone)]
 enum KeyspaceChange {
     Batch(Vec<Write>),
-    Drop(u64),
+    Drop(TabletId),
 }
 
 #[derive(Clone, Default)]
 struct Keyspace {
     /// What reads see.
-    now: Arc<Map>,
+    now: Map,
     /// What no crash takes away.
-    durable: Arc<Map>,
+    durable: Map,
     /// How `now` came from `durable`.
     since: Vec<KeyspaceChange>,
 }
@@ -65,7 +67,7 @@ impl MemoryEngine {
             let kept = random.up_to(keyspace.since.len());
             let mut survived = keyspace.durable.clone();
             for change in keyspace.since.iter().take(kept) {
-                apply(Arc::make_mut(&mut survived), change);
+                apply(&mut survived, change);
             }
             keyspaces.insert(
                 id,
@@ -107,7 +109,7 @@ impl Keyspace {
 impl Contents {
     fn change(&mut self, keyspace: u8, change: KeyspaceChange) {
         let keyspace = self.keyspaces.entry(keyspace).or_default();
-        apply(Arc::make_mut(&mut keyspace.now), &change);
+        apply(&mut keyspace.now, &change);
         keyspace.since.push(change);
     }
 }
@@ -117,15 +119,21 @@ fn apply(map: &mut Map, change: &KeyspaceChange) {
         KeyspaceChange::Batch(writes) => {
             for write in writes {
                 match &write.value {
-                    Some(value) => map.insert(write.key.clone(), value.clone()),
-                    None => map.remove(&write.key),
-                };
+                    Some(value) => map.insert_mut(write.key.clone(), value.clone()),
+                    None => _ = map.remove_mut(&write.key),
+                }
             }
         }
-        KeyspaceChange::Drop(prefix) => {
-            let prefix = prefix.to_be_bytes();
-            map.retain(|key, _| !key.starts_with(&prefix));
+        KeyspaceChange::Drop(tablet) => {
+            remove_range(map, full_bounds(*tablet, Bound::Unbounded, Bound::Unbounded));
         }
+    }
+}
+
+fn remove_range(map: &mut Map, range: impl RangeBounds<Vec<u8>>) {
+    let keys: Vec<Vec<u8>> = map.range(range).map(|(key, _)| key.clone()).collect();
+    for key in &keys {
+        map.remove_mut(key);
     }
 }
 
@@ -175,7 +183,7 @@ impl Engine for MemoryEngine {
         tablets.iter().try_for_each(|&tablet| check_tablet(tablet))?;
         let mut state = self.lock_to_write()?;
         for &tablet in tablets {
-            state.change(tablet.keyspace, KeyspaceChange::Drop(tablet.prefix));
+            state.change(tablet.keyspace, KeyspaceChange::Drop(tablet));
             state.dropped.insert(tablet);
         }
         Ok(())
@@ -190,13 +198,8 @@ impl Engine for MemoryEngine {
             keyspace.persist();
         }
         // If something there was not deleted, readers miss it.
-        for map in [&mut keyspace.now, &mut keyspace.durable] {
-            let gone: Vec<_> = map.range(range.clone()).map(|(key, _)| key.clone()).collect();
-            if !gone.is_empty() {
-                let map = Arc::make_mut(map);
-                gone.iter().for_each(|key| drop(map.remove(key)));
-            }
-        }
+        remove_range(&mut keyspace.now, range.clone());
+        remove_range(&mut keyspace.durable, range);
         Ok(())
     }
 
@@ -252,7 +255,7 @@ impl Ingestion for Ingesting {
 }
 
 struct View {
-    keyspaces: BTreeMap<u8, Arc<Map>>,
+    keyspaces: BTreeMap<u8, Map>,
 }
 
 impl ReadView for View {

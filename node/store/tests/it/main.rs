@@ -11,6 +11,8 @@ mod engines;
 #[cfg(test)]
 mod hazards;
 #[cfg(test)]
+mod memory;
+#[cfg(test)]
 mod open;
 #[cfg(test)]
 mod reclaim;
