@@ -126,12 +126,15 @@ class Run:
         job, process, began = self.running.pop(ended.si_pid)
         why = problem(process.wait(), self.log(job).read_text(errors="replace"))
         minutes = (time.monotonic() - began) / 60
+        if why and not job.stage and time.monotonic() >= self.deadline:
+            print(f"== {job.name}: the budget has ended; the next run goes on with this build")
+            return
         print(f"== {job.name}: {f'failed: {why}' if why else 'done'}, {minutes:.1f} minutes")
         if job.stage:
             self.outcome(job).write_text(json.dumps([why, minutes]))
         elif not why:
             self.candidate.mark(job.name, is_built=True)
-        elif time.monotonic() < self.deadline:
+        else:
             for shard in (
                 it for stage in stages if job.name in stage.needs for it in shards(stage)
             ):
@@ -199,7 +202,7 @@ def main() -> int:
     if not git(ROOT, "rev-parse", "HEAD").startswith(candidate.commit):
         print(f"== the candidate {candidate.commit} is not HEAD: --candidate HEAD takes that")
     os.environ.pop("CARGO_TARGET_DIR", None)
-    os.environ.update(STATOR_MIRROR="yes", CI="true", CARGO_TERM_COLOR="never")
+    os.environ.update(STATOR_MIRROR="yes", CI="true", PGO="on", CARGO_TERM_COLOR="never")
 
     def outcome(name: str) -> str:
         record = read_records().get(name)
