@@ -71,6 +71,17 @@ groups:
         These items cannot be written. A partition of the table (transactions) has no leader; start its nodes again:
         kubectl describe nodepools --namespace {{ $labels.namespace }}
       runbook_url: docs/guides/transactions.md#operating
+  - alert: StatorExpiryBehind
+    # A table whose TTL was just switched on may have items that expired long ago.
+    expr: max by (namespace) (stator_server_task_lag_seconds{kind="expiry"}) > 900
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: Expired items in {{ $labels.namespace }} are not deleted in time
+      description: >-
+        Reads still return them. The task expiry shows its progress, and names the table if deletes fail:
+        kubectl stator admin tasks --namespace {{ $labels.namespace }}
+      runbook_url: docs/operations/nodes.md#expiry
   - alert: StatorArchiveBehind
     # Nodes keep changes for a day, if their disks have room.
     expr: max by (namespace, table) (stator_archive_behind_seconds) > 900

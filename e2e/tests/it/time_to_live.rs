@@ -1,5 +1,7 @@
 //! Items that expire, as applications see them.
 
+mod backlog;
+
 use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
@@ -29,6 +31,13 @@ fn seconds_from_now(seconds: i64) -> AttributeValue {
 async fn put(client: &Client, key: String, expires: AttributeValue) {
     let put = client.put_item().table_name(TABLE).item("pk", AttributeValue::S(key));
     put.item("expires", expires).send().await.expect("it can be stored");
+}
+
+async fn enable(client: &Client) {
+    let specification = TimeToLiveSpecification::builder().enabled(true).attribute_name("expires");
+    let specification = specification.build().expect("complete");
+    let update = client.update_time_to_live().table_name(TABLE);
+    update.time_to_live_specification(specification).send().await.expect("they can expire");
 }
 
 /// Has an item expire in an hour, if it is still there; returns whether it was.
@@ -86,10 +95,7 @@ async fn what_has_expired_goes_and_what_was_refreshed_stays_whatever_dies() {
         expired.insert(format!("old-{number}"));
         lasting.insert(format!("lasting-{number}"));
     }
-    let specification = TimeToLiveSpecification::builder().enabled(true).attribute_name("expires");
-    let specification = specification.build().expect("complete");
-    let update = client.update_time_to_live().table_name(TABLE);
-    update.time_to_live_specification(specification).send().await.expect("they can expire");
+    enable(&client).await;
     eventually("time to live to be enabled", LIMIT, async || {
         let described = client.describe_time_to_live().table_name(TABLE).send().await.ok()?;
         let status = described.time_to_live_description?.time_to_live_status;

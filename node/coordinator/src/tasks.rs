@@ -20,13 +20,7 @@ use crate::{
 pub fn wanted(view: &Published, thread: Thread) -> Vec<Task> {
     match thread {
         Thread::Requests => {
-            let always = vec![
-                Task::Expiry,
-                Task::WatchSplits,
-                Task::SidecarWatches,
-                Task::Repair,
-                Task::Scrub,
-            ];
+            let always = vec![Task::WatchSplits, Task::SidecarWatches, Task::Repair, Task::Scrub];
             [
                 indexes::tasks(view),
                 splits::tasks(view),
@@ -38,7 +32,9 @@ pub fn wanted(view: &Published, thread: Thread) -> Vec<Task> {
             ]
             .concat()
         }
-        Thread::Upkeep => vec![Task::Upkeep, Task::AbandonedTransactions, Task::TransactionRows],
+        Thread::Upkeep => {
+            vec![Task::Expiry, Task::Upkeep, Task::AbandonedTransactions, Task::TransactionRows]
+        }
         Thread::Archive => archive::tasks(view),
         Thread::Transfer => transfer::tasks(view),
         Thread::Triggers => triggers::tasks(view),

@@ -4,17 +4,19 @@
 //! before the partition knew that items expire have none: a pass over all items makes them up. It goes on where it was, under any
 //! leader, and what it does may be done twice, because entries are hints.
 
+mod due;
+
 use std::ops::Bound;
-use std::sync::Arc;
 
 use bytes::Bytes;
-use stator_model::{Expiry, KeyRange, Location, TableDescription, TabletId, UnixMillis, planted};
-use stator_operation::ItemCommand;
-use stator_operation::expire_item::ExpireItem;
+use stator_model::{
+    DescriptionVersion, Expiry, KeyRange, Location, TableDescription, TabletId, UnixMillis, planted,
+};
 use stator_store::keys::{self, Key};
 use stator_store::state::PartitionState;
 use stator_store::{Engine, Error, Pass, ReadView, StoredItem, Value};
 
+pub use self::due::{Due, Position, due};
 use crate::ReplicaHandle;
 use crate::changes::read_state;
 use crate::entry::{Effect, STEP_BYTES};
@@ -27,8 +29,14 @@ const ENTRY: &[u8] = &[1];
 /// Bytes of items that are looked at in one step of the pass, about.
 const LOOKED_AT: usize = 4 << 20;
 
-/// Entries of siblings that one look passes, at most. They are older, and the siblings delete them.
-const PASSED: usize = 4096;
+/// Where the removal of entries goes on after TTL was switched off. Only in memory: a new leader starts at the front once.
+#[derive(Default)]
+pub(crate) struct Removal {
+    /// The version that switched it off. No entry is written until it is switched on again, which makes another version.
+    since: Option<DescriptionVersion>,
+    /// The partition has no entry before this key.
+    first: Bytes,
+}
 
 /// The effect that an item has this entry, or has not.
 pub(crate) fn entry(expiry: Expiry, location: &Location, is_there: bool) -> Effect {
@@ -36,29 +44,13 @@ pub(crate) fn entry(expiry: Expiry, location: &Location, is_there: bool) -> Effe
     Effect { key: keys::expiry_key(expiry, location).into(), value }
 }
 
-/// Looks at those items of a partition that seem to have expired by `now` and not before `since`, the first ones first and at
-/// most so many.
+/// How far the last pass of a partition is.
 ///
 /// # Errors
 /// If the store fails, or holds what it should not.
-pub fn due(
-    engine: &dyn Engine,
-    handle: &ReplicaHandle,
-    table: &Arc<TableDescription>,
-    (since, now): (Expiry, UnixMillis),
-    most: usize,
-) -> Result<Vec<ItemCommand>, Error> {
-    if table.expiry_attribute().is_none() {
-        return Ok(Vec::new());
-    }
-    let view = engine.snapshot()?;
-    let first = keys::expiry_bound(since.max(Expiry::first_due(now)));
-    let end = keys::expiry_bound(Expiry::end_of_due(now));
-    let entries = view.scan(handle.tablet(), Bound::Included(&first), Bound::Excluded(&end));
-    let command =
-        |(expiry, location)| ItemCommand::Expire(ExpireItem::new(table, location, expiry));
-    let own = own(entries.take(most.saturating_add(PASSED)), handle.range()).take(most);
-    own.map(|entry| entry.map(command)).collect()
+pub fn backfill(engine: &dyn Engine, handle: &ReplicaHandle) -> Result<Option<Pass>, Error> {
+    let value = engine.get(handle.tablet(), &keys::job_key(handle.partition(), JOB))?;
+    Ok(value.map(|value| Pass::decode(&value)).transpose()?)
 }
 
 /// Those of the entries that are of items in this range: partitions that were one share a tablet, and this order.
@@ -99,7 +91,13 @@ pub fn next_step(
     };
     let (mut effects, next) = match table.expiry_attribute() {
         Some(attribute) => missing(&*view, tablet, (&from, &state), (attribute, most))?,
-        None => left(&*view, tablet, &state, most)?,
+        None => {
+            let mut removal = handle.expiry_removal();
+            if removal.since.replace(time_to_live.since) != Some(time_to_live.since) {
+                removal.first = Bytes::copy_from_slice(&keys::expiry_bound(Expiry(0)));
+            }
+            left(&*view, tablet, &state, &mut removal.first, most)?
+        }
     };
     let next = next.filter(|_| !planted!(PassCutShort));
     let value = Pass { version: time_to_live.since, next }.encode();
@@ -135,15 +133,16 @@ fn missing(
     Ok((effects, None))
 }
 
-/// Entries that are of no use any more go, and whether there are more.
+/// Entries that are of no use any more go, and whether there are more. `first` moves to the first of them and no further, for
+/// the step may be lost.
 fn left(
     view: &dyn ReadView,
     tablet: TabletId,
     state: &PartitionState,
+    first: &mut Bytes,
     most: usize,
 ) -> Result<(Vec<Effect>, Option<Bytes>), Error> {
-    let (first, end) = (keys::expiry_bound(Expiry(0)), keys::expiry_end());
-    let entries = view.scan(tablet, Bound::Included(&first), Bound::Excluded(&end));
+    let entries = view.scan(tablet, Bound::Included(first), Bound::Excluded(&keys::expiry_end()));
     let (mut effects, mut written) = (Vec::new(), 0);
     for found in own(entries, state.range.clone()) {
         let (expiry, location) = found?;
@@ -151,6 +150,9 @@ fn left(
             return Ok((effects, Some(state.range.start.clone())));
         }
         let entry = entry(expiry, &location, false);
+        if effects.is_empty() {
+            first.clone_from(&entry.key);
+        }
         written += entry.bytes();
         effects.push(entry);
     }

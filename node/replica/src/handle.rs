@@ -8,7 +8,7 @@
 //! or its partition may have been split.
 
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -21,6 +21,7 @@ use stator_operation::read::Place;
 use stator_store::state::{IndexTotals, PartitionState};
 
 use crate::digest::Digest;
+use crate::expiry::Removal;
 use crate::intents::Intents;
 use crate::lag::IndexStatus;
 use crate::read_index::ReadIndexes;
@@ -63,6 +64,7 @@ pub struct ReplicaHandle {
     trimmed: AtomicU64,
     /// Records up to this timestamp are being deleted.
     forgotten: AtomicU64,
+    expiry_removal: Mutex<Removal>,
     /// As of what is applied; `None` until the applier has read them.
     intents: Mutex<Option<Intents>>,
     /// False if it is known that there are none.
@@ -144,6 +146,7 @@ impl ReplicaHandle {
             index_statuses: Mutex::new(Vec::new()),
             trimmed: AtomicU64::new(0),
             forgotten: AtomicU64::new(0),
+            expiry_removal: Mutex::default(),
             intents: Mutex::new(None),
             may_have_intents: AtomicBool::new(true),
             highest: AtomicU64::new(0),
@@ -490,6 +493,10 @@ impl ReplicaHandle {
             }
         }
         wake();
+    }
+
+    pub(crate) fn expiry_removal(&self) -> MutexGuard<'_, Removal> {
+        self.expiry_removal.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn set_asleep(&self, asleep: bool) {

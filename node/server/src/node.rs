@@ -81,7 +81,7 @@ const SETTINGS: Settings = Settings {
     follower_reads_from: Some(2),
     fed_at_once: 256,
     position_noted_every: Duration::from_secs(1),
-    expired_at_once: 64,
+    expired_at_once: 256,
     changes_kept: Duration::from_millis(STREAM_KEPT_MILLIS),
     keeps_streams: false,
     looked_at_once: 2_000,

@@ -13,7 +13,7 @@ use stator_coordinator::{
     Environment as _, Rpc, Task as Listed, archive, balance, expiry, held, indexes, loads, regions,
     scrub, serve, tables, tasks, throughput, upkeep,
 };
-use stator_model::{Expiry, NodeId, TableId};
+use stator_model::{NodeId, TableId};
 use stator_operation::feed::Feed;
 use stator_operation::transaction::Try;
 use stator_operation::{ItemWork, Operation, Reply, Request};
@@ -295,8 +295,7 @@ impl OwnTask {
 
     /// A look for what has expired.
     pub fn expiry(here: Arc<Surroundings>) -> Self {
-        let expire =
-            async move { !expiry::expire_since(&*here, Expiry::default(), here.wall()).await };
+        let expire = async move { expiry::expire_first(&*here).await };
         Self::new(Purpose::Expiry, expire)
     }
 

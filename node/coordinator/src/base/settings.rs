@@ -17,7 +17,7 @@ pub struct Settings {
     pub fed_at_once: usize,
     /// How often it is noted how far a change log was followed.
     pub position_noted_every: Duration,
-    /// Items of one partition that have expired and are deleted at one time, at most.
+    /// Items of one tablet that have expired and are deleted at one time, at most.
     pub expired_at_once: usize,
     /// How long streams show changes.
     pub changes_kept: Duration,

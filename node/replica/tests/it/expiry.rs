@@ -1,11 +1,17 @@
 //! The order of expiry: entries beside the items, the pass that makes them up, and deletes that look again.
 
+use std::iter::successors;
+
 use stator_catalog::Command;
 use stator_model::{
-    DescriptionVersion, Expiry, TableDescription, TableUpdate, TimeToLive, TimeToLiveUpdate,
+    DescriptionVersion, Expiry, KeyRange, Location, TableDescription, TableUpdate, TimeToLive,
+    TimeToLiveUpdate,
 };
-use stator_operation::Operation;
-use stator_replica::{Answer, Event, expiry};
+use stator_operation::expire_item::ExpireItem;
+use stator_operation::{ItemCommand, Operation};
+use stator_replica::expiry::{self, Due, Position};
+use stator_replica::{Answer, Event};
+use stator_store::{Batch, Engine as _, keys};
 
 use crate::rig::{Rig, Slot, is_done};
 
@@ -45,14 +51,63 @@ fn step(rig: &mut Rig) -> bool {
 
 /// Looks at what seems to be due. Answers come when the rig settles.
 fn expire(rig: &mut Rig) -> Vec<Slot<Answer>> {
-    let (handle, table) = (rig.handle("tab"), rig.table("tab"));
-    let since = (Expiry::default(), rig.now);
-    let due = expiry::due(&*rig.engine, &handle, &table, since, 100).unwrap();
-    let look = |command| {
+    let table = rig.table("tab");
+    let due = search(rig, &[KeyRange::ALL], Position::default(), 100);
+    let look = |(expiry, location)| {
+        let command = ItemCommand::Expire(ExpireItem::new(&table, location, expiry));
         let prefetched = rig.prefetch(&command);
         rig.submit(command, prefetched)
     };
-    due.into_iter().map(look).collect()
+    due.entries.into_iter().map(look).collect()
+}
+
+fn search(rig: &Rig, ranges: &[KeyRange], from: Position, most: usize) -> Due {
+    expiry::due(&*rig.engine, rig.handle("tab").tablet(), ranges, from, rig.now, most).unwrap()
+}
+
+/// Writes entries without items, past the partition's log.
+fn plant(rig: &Rig, entries: &[(Expiry, Location)]) {
+    let mut batch = Batch::new();
+    for (expiry, location) in entries {
+        batch.put(rig.handle("tab").tablet(), &keys::expiry_key(*expiry, location), vec![1]);
+    }
+    rig.engine.commit(batch).unwrap();
+}
+
+/// An entry of an item whose hash begins with this byte.
+fn entry(second: u64, hash: u8, number: u64) -> (Expiry, Location) {
+    (Expiry(second), Location::from_bytes([[hash; 8], number.to_be_bytes()].concat().into()))
+}
+
+#[test]
+fn searches_find_each_due_entry_of_their_ranges_once_behind_any_number_of_others() {
+    let rig = Rig::with_table();
+    let of_sibling: Vec<_> = (0..10_000).map(|number| entry(PAST - 1, 0x80, number)).collect();
+    let own = [0x10, 0xf0].map(|hash| [0, 1, 2].map(|number| entry(PAST, hash, number))).concat();
+    plant(&rig, &[&of_sibling[..], &own, &[entry(FUTURE, 0x10, 9)]].concat());
+    let ranges = [0, 2].map(|segment| KeyRange::of_segment(segment, 3));
+    let from = |position| search(&rig, &ranges, position, 4);
+    let searches = successors(Some(from(Position::default())), |due| due.next.clone().map(from));
+    let found: Vec<_> = searches.take(9).map(|due| due.entries).collect();
+    assert_eq!(found, [&[], &[], &own[..4], &own[4..]]);
+}
+
+#[test]
+fn the_removal_of_entries_repeats_a_lost_step_and_never_starts_at_the_front_again() {
+    let mut rig = Rig::with_table();
+    declare(&mut rig, Some("until"));
+    plant(&rig, &[0, 1, 2, 3, 4].map(|number| entry(PAST, 0x10, number)));
+    declare(&mut rig, None);
+    let lost = expiry::next_step(&*rig.engine, &rig.handle("tab"), &rig.table("tab"), 2).unwrap();
+    assert!(lost.is_some());
+    plant(&rig, &[entry(PAST - 1, 0x10, 0)]);
+    while step(&mut rig) {}
+    assert_eq!(count(&rig, 6), 1, "only a step from the front finds the last one");
+
+    declare(&mut rig, Some("until"));
+    declare(&mut rig, None);
+    while step(&mut rig) {}
+    assert_eq!(count(&rig, 6), 0);
 }
 
 #[test]
@@ -121,6 +176,19 @@ fn an_item_stays_if_it_gets_a_later_moment_before_it_is_looked_at() {
 }
 
 #[test]
+fn an_entry_that_is_left_deletes_no_item_once_items_do_not_expire_any_more() {
+    let mut rig = Rig::with_table();
+    declare(&mut rig, Some("until"));
+    put(&mut rig, "stays", PAST);
+    rig.settle();
+    declare(&mut rig, None);
+    let looks = expire(&mut rig);
+    rig.settle();
+    assert!(looks.len() == 1 && looks.iter().all(is_done));
+    assert_eq!(count(&rig, 1), 1);
+}
+
+#[test]
 fn entries_go_once_items_do_not_expire_any_more() {
     let mut rig = Rig::with_table();
     declare(&mut rig, Some("until"));
@@ -129,7 +197,6 @@ fn entries_go_once_items_do_not_expire_any_more() {
     }
     rig.settle();
     declare(&mut rig, None);
-    assert!(expire(&mut rig).is_empty());
     while step(&mut rig) {}
     assert_eq!((count(&rig, 1), count(&rig, 6)), (5, 0));
 }
