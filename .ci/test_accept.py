@@ -113,6 +113,13 @@ def test_the_stalest_stage_that_fits_runs_first_and_the_others_are_left(reposito
     assert "| **never run** | long |" in repository.page()
 
 
+def test_a_long_benchmark_runs_with_the_tests(repository):
+    long = ("true", {"title": "Long", "long": True})
+    repository.stages(a=COUNT, short=("true", {"title": "Short"}), long=long)
+    assert repository.accept("--bench")[1] == ["build", "short.1"]
+    assert repository.accept()[1] == ["a.1", "long.1"]
+
+
 def test_a_killed_run_ends_its_stage_and_goes_on_with_the_same_candidate(repository, tmp_path):
     pid = tmp_path / "pid"
     hang = f"if [[ $STATOR_SHARD = 2 && ! -e {pid} ]]; then echo $$ >{pid}; tail -f /dev/null; fi"

@@ -191,7 +191,9 @@ def main() -> int:
     options = parser.parse_args()
     if unknown := set(options.stages) - STAGES.keys():
         parser.error(f"there is no stage {', '.join(sorted(unknown))}; --help lists them")
-    names = options.stages or [name for name in STAGES if bool(STAGES[name].title) == options.bench]
+    names = options.stages or [
+        name for name, stage in STAGES.items() if stage.is_of_bench() == options.bench
+    ]
 
     cache = Path(os.environ["STATOR_CACHE"]).resolve()
     try:

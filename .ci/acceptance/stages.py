@@ -84,12 +84,16 @@ class Stage:
     arguments: str = ""
     filter: str = ""
     title: str = ""
+    long: bool = False
     claims: list[Claim] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         assert self.kind in ("computes", "waits", "alone"), f"{self.name}: unknown kind"
         assert self.shards == 1 or self.minutes <= 20, f"{self.name}: it needs more shards"
         assert self.title or self.claims, f"{self.name}: it would have no row"
+
+    def is_of_bench(self) -> bool:
+        return bool(self.title) and not self.long
 
     def command(self, shard: int) -> str:
         """A line for bash."""

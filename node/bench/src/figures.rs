@@ -2,6 +2,8 @@
 
 pub mod archive;
 pub mod archive_bill;
+mod batches;
+pub mod expiry;
 pub mod headline;
 pub mod hot_item;
 pub mod insights;
@@ -52,4 +54,5 @@ pub const FIGURES: &[Figure] = &[
     start::FIGURE,
     partitions::FIGURE,
     size::FIGURE,
+    expiry::FIGURE,
 ];

@@ -177,12 +177,21 @@ impl Admin {
 
     /// Waits until the task of this kind on the only node has done so much, and no more is to do.
     pub(super) fn until_done(&mut self, kind: &'static str, total: u64) -> Result<()> {
+        self.until_task(kind, |task| task["done"] == total && task["total"] == total)
+    }
+
+    /// Waits until the status of that task is as wanted.
+    pub(super) fn until_task(
+        &mut self,
+        kind: &'static str,
+        is_wanted: impl Fn(&Value) -> bool,
+    ) -> Result<()> {
         let (seconds, began) = (1800, clock::now());
         while (clock::now() - began).as_secs() < seconds {
             let answer = self.ask("GET /v1/tasks", "")?;
             let mut tasks =
                 answer.pointer("/nodes/0/tasks").and_then(Value::as_array).into_iter().flatten();
-            if tasks.any(|it| it["kind"] == kind && it["done"] == total && it["total"] == total) {
+            if tasks.any(|task| task["kind"] == kind && is_wanted(task)) {
                 return Ok(());
             }
             clock::wait_until(clock::now() + Duration::from_millis(100));

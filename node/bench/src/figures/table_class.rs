@@ -1,18 +1,18 @@
 //! What the class for infrequent access saves, and what it costs.
 
-use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use fastrand::Rng;
 use serde_json::{Map, Value, json};
 
 use super::archive::Admin;
+use super::batches::{fill, send};
 use crate::bench::Bench;
 use crate::clock;
-use crate::dynamo::{Session, TABLE, ask, contains, is_throttled, must_be_ok};
+use crate::dynamo::{Session, TABLE, ask};
 use crate::error::{Error, Result};
 use crate::figure::{Basis, Figure, Goal, Row};
-use crate::load::{Outcome, Pace, Until, drive};
+use crate::load::Until;
 use crate::process::Server;
 
 /// See the module.
@@ -24,8 +24,6 @@ pub const FIGURE: Figure = Figure {
     run,
 };
 
-pub(super) const CLIENTS: usize = 8;
-const BATCH: usize = 25;
 const WORDS: u64 = 5_000;
 
 fn typed(plain: &Value) -> Value {
@@ -73,46 +71,6 @@ fn order(number: usize) -> String {
         "note": text(random, 20),
     });
     format!(r#""order":{}"#, typed(&order))
-}
-
-/// Sends requests with these members, each until it is wholly done.
-fn send(
-    node: &Server,
-    operation: &'static str,
-    until: Until,
-    members: impl Fn(usize) -> String + Sync,
-) -> Result<Outcome> {
-    let sessions =
-        (0..CLIENTS).map(|_| Session::open(node.address())).collect::<Result<Vec<_>>>()?;
-    let members = &members;
-    let callers = sessions.into_iter().map(|mut session| {
-        move |number, _| loop {
-            let members = members(usize::try_from(number).unwrap_or(0));
-            let reply = session
-                .connection
-                .call(session.requests.make(operation, |it| it.extend(members.as_bytes())))?;
-            let is_partial = operation == "BatchWriteItem" && contains(reply.body, b"PutRequest");
-            if !is_throttled(&reply) && !is_partial {
-                return must_be_ok(operation, &reply).map(|()| clock::now());
-            }
-        }
-    });
-    drive(callers, &AtomicU64::new(0), Pace::Closed(until))
-}
-
-/// Puts so many items, whose keys are their numbers.
-pub(super) fn fill(
-    node: &Server,
-    items: usize,
-    attributes: impl Fn(usize) -> String + Sync,
-) -> Result<()> {
-    let put =
-        |at| format!(r#"{{"PutRequest":{{"Item":{{"pk":{{"S":"{at}"}},{}}}}}}}"#, attributes(at));
-    let batch = |number| {
-        let puts: Vec<_> = (number * BATCH..items).take(BATCH).map(put).collect();
-        format!(r#""RequestItems":{{"{TABLE}":[{}]}}"#, puts.join(","))
-    };
-    send(node, "BatchWriteItem", Until::Requests(items.div_ceil(BATCH) as u64), batch).map(drop)
 }
 
 fn table_bytes(data: &std::path::Path) -> f64 {

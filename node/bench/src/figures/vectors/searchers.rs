@@ -11,7 +11,7 @@ use crate::clock;
 use crate::dynamo::{Session, TABLE, ask};
 use crate::error::{Error, Result};
 use crate::figures::archive::Admin;
-use crate::figures::table_class::{CLIENTS, fill};
+use crate::figures::batches::{CLIENTS, fill};
 use crate::load::{Outcome, Pace, Until, drive};
 use crate::postgres::{Postgres, Wire};
 use crate::process::Server;
