@@ -362,7 +362,8 @@ impl Applier {
                 staged.batch.put(handle.tablet(), &keys::state_key(partition), state.encode());
                 self.engine.commit(std::mem::take(&mut staged.batch))?;
                 let own = (partition, state.range.clone());
-                let digester = Digester::new(self.engine.snapshot()?, handle.tablet(), own);
+                let view = self.engine.long_view(handle.tablet())?;
+                let digester = Digester::new(view, handle.tablet(), own);
                 handle.set_digest(Digest::new(entry.index, digester));
             }
         }

@@ -107,7 +107,7 @@ impl SnapshotOrder {
         mut put: impl FnMut(Bytes) -> bool,
     ) -> Result<bool, stator_store::Error> {
         let tablet = self.handle.tablet();
-        let view = engine.snapshot()?;
+        let view = engine.long_view(tablet)?;
         // IMPORTANT: after the view was taken. A tablet is dropped once its replica has ended, in parts.
         if self.handle.has_ended() || self.handle.must_yield() {
             return Ok(false);

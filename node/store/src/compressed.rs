@@ -119,6 +119,10 @@ impl Engine for CompressedEngine {
         Ok(Box::new(View { inner: self.inner.snapshot()?, cache: Arc::clone(&self.cache) }))
     }
 
+    fn long_view(&self, tablet: TabletId) -> Result<Box<dyn ReadView>> {
+        Ok(Box::new(View { inner: self.inner.long_view(tablet)?, cache: Arc::clone(&self.cache) }))
+    }
+
     fn convert(
         &self,
         tablet: TabletId,

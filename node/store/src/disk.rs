@@ -11,6 +11,7 @@
 //! - Snapshots are taken behind a gate around commits (`gate`): a flush that ends in another thread
 //!   publishes the sequence number of a batch that is still being inserted, so that an ungated
 //!   snapshot holds half of it.
+//! - A long read holds one version of its keyspace, and not all that come after it (`long_view`).
 //! - Small values that were read are found again without a search (`values`).
 //! - Memory has one bound for all keyspaces; fjall's own setting for that does nothing.
 //! - A keyspace whose commits wait is compacted although nothing is flushed (`backlog`).
@@ -50,6 +51,7 @@ mod format;
 mod fresh;
 mod gate;
 mod ingest;
+mod long_view;
 mod memory;
 mod memtables;
 mod open;
@@ -91,6 +93,7 @@ pub struct FjallEngine {
     dropped: Arc<filter::Dropped>,
     live: damaged::Live,
     graveyard: reclaim::Graveyard,
+    held_versions: long_view::HeldVersions,
     seen_versions: replaced::SeenVersions,
     search: Arc<search::Search>,
     note: Arc<sealed::Note>,
@@ -272,6 +275,10 @@ impl Engine for FjallEngine {
 
     fn snapshot(&self) -> Result<Box<dyn ReadView>> {
         Ok(Box::new(self.view()))
+    }
+
+    fn long_view(&self, tablet: TabletId) -> Result<Box<dyn ReadView>> {
+        Ok(Box::new(long_view::LongView::take(self, tablet)?))
     }
 
     fn persist(&self) -> Result<()> {

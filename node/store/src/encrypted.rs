@@ -96,6 +96,11 @@ impl Engine for EncryptedEngine {
         Ok(Box::new(View { inner, cipher: self.ciphers.current(), mask: self.mask }))
     }
 
+    fn long_view(&self, tablet: TabletId) -> Result<Box<dyn ReadView>> {
+        let inner = self.inner.long_view(tablet)?;
+        Ok(Box::new(View { inner, cipher: self.ciphers.current(), mask: self.mask }))
+    }
+
     fn persist(&self) -> Result<()> {
         self.inner.persist()
     }

@@ -43,11 +43,19 @@ pub trait Engine: Send + Sync {
 
     /// A view of everything committed so far and of nothing else: it holds whole batches only.
     ///
-    /// A view pins memory and files until it is dropped: give it a deadline.
+    /// A view pins every memtable and file that any keyspace replaces until it is dropped. One that is kept while anything is waited for
+    /// has to be a [`long_view`](Self::long_view).
     ///
     /// # Errors
     /// If the store is poisoned.
     fn snapshot(&self) -> Result<Box<dyn ReadView>>;
+
+    /// A [`snapshot`](Self::snapshot) for one tablet, which pins only the memtables and files that its keyspace has now. It is slower to
+    /// take, and to get single keys from.
+    ///
+    /// # Errors
+    /// If the store is poisoned.
+    fn long_view(&self, tablet: TabletId) -> Result<Box<dyn ReadView>>;
 
     /// Makes durable what was committed before the call.
     ///

@@ -171,6 +171,10 @@ impl Engine for MemoryEngine {
         Ok(Box::new(View { keyspaces: keyspaces.collect() }))
     }
 
+    fn long_view(&self, _tablet: TabletId) -> Result<Box<dyn ReadView>> {
+        self.snapshot()
+    }
+
     fn persist(&self) -> Result<()> {
         if planted!(StoreNotSynced) {
             return Ok(());

@@ -160,6 +160,7 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
         dropped,
         live: Default::default(),
         graveyard: reclaim::Graveyard::default(),
+        held_versions: Default::default(),
         seen_versions: Default::default(),
         search,
         note,

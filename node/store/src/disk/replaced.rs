@@ -17,6 +17,7 @@ pub(super) type SeenVersions = [AtomicU64; KEYSPACES as usize];
 /// See [`crate::Engine::free_replaced`].
 pub(super) fn free(engine: &FjallEngine) -> Result<()> {
     engine.check_poison()?;
+    engine.held_versions.release_unused();
     // This may write a marker, and a commit to a keyspace that is behind holds up all others.
     if (0..KEYSPACES).any(|id| engine.pressure(id).should_skip()) {
         return Ok(());

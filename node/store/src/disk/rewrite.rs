@@ -48,6 +48,9 @@ pub(super) fn compact(engine: &FjallEngine, id: u8, spare: u64) -> Result<bool> 
 
 /// Rewrites a keyspace if that frees a quarter of it, and writes no more than `spare` bytes. `false` if an old read is in the way.
 fn rewrite(engine: &FjallEngine, id: u8, spare: u64) -> Result<bool> {
+    if engine.held_versions.holds(id) {
+        return Ok(false);
+    }
     let keyspace = engine.keyspace(id)?;
     let bytes = keyspace.disk_space();
     let Some(spare) = spare.checked_sub(keyspace.tree.active_memtable().size()) else {

@@ -4,7 +4,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use fjall::{Keyspace, Readable, Snapshot};
+use fjall::{Keyspace, KvPair, Readable, Snapshot};
 use stator_model::TabletId;
 
 use super::search::Search;
@@ -72,17 +72,30 @@ impl ReadView for View {
         match check_tablet(tablet).and_then(|()| self.keyspace(tablet)) {
             Err(error) => Box::new(std::iter::once(Err(error))),
             Ok(_) if is_empty_range(&bounds.0, &bounds.1) => Box::new(std::iter::empty()),
-            Ok(keyspace) => Box::new(self.snapshot.range(keyspace, bounds).map(move |entry| {
-                let (key, value) = entry.into_inner().map_err(|failure| {
-                    let end = prefix_end(tablet.prefix);
-                    let end = end.as_ref().map(<[u8; 8]>::as_slice);
-                    self.search.explain(keyspace, &tablet.prefix.to_be_bytes(), end, failure)
-                })?;
-                let key = Bytes::copy_from_slice(key.get(8..).unwrap_or_default());
-                Ok((key, Value::from_slice(value)))
-            })),
+            Ok(keyspace) => {
+                let pairs = self.snapshot.range(keyspace, bounds).map(fjall::Guard::into_inner);
+                entries(pairs, tablet, keyspace, &self.search)
+            }
         }
     }
+}
+
+/// What fjall reads of a tablet, without the prefix of its keys, and with errors that name the damaged file.
+pub(super) fn entries<'a>(
+    pairs: impl DoubleEndedIterator<Item = fjall::Result<KvPair>> + 'a,
+    tablet: TabletId,
+    keyspace: &'a Keyspace,
+    search: &'a Search,
+) -> Entries<'a> {
+    Box::new(pairs.map(move |pair| {
+        let (key, value) = pair.map_err(|failure| {
+            let end = prefix_end(tablet.prefix);
+            let end = end.as_ref().map(<[u8; 8]>::as_slice);
+            search.explain(keyspace, &tablet.prefix.to_be_bytes(), end, failure)
+        })?;
+        let key = Bytes::copy_from_slice(key.get(8..).unwrap_or_default());
+        Ok((key, Value::from_slice(value)))
+    }))
 }
 
 /// The key of a bound; `None` if there is none.

@@ -21,6 +21,8 @@ enum Op {
     Commit(Vec<(u8, u8, u8, Option<u16>)>),
     /// A snapshot, kept until the next one.
     Snapshot,
+    /// A long view of the tablet in (keyspace, slot), kept in the place of a snapshot.
+    LongView(u8, u8),
     Scan {
         keyspace: u8,
         slot: u8,
@@ -53,6 +55,7 @@ fn ops() -> impl Strategy<Value = Vec<Op>> {
         3 => Just(Op::Snapshot),
         6 => (slot(), bounds(), bounds())
             .prop_map(|((keyspace, slot), start, end)| Op::Scan { keyspace, slot, start, end }),
+        3 => slot().prop_map(|(keyspace, slot)| Op::LongView(keyspace, slot)),
         3 => Just(Op::Persist),
         2 => slot().prop_map(|(keyspace, slot)| Op::Drop(keyspace, slot)),
         2 => (slot(), prop::collection::btree_map(0u8..8, 0u16..2000, 0..8)).prop_map(
@@ -178,6 +181,12 @@ fn run(subject: &mut dyn Subject, ops: Vec<Op>) {
                 let view = subject.engine().snapshot().unwrap();
                 check(&*view, &model.all());
                 model.kept = Some((view, model.all()));
+            }
+            Op::LongView(keyspace, slot) => {
+                model.check_kept();
+                let tablet = model.slots[&(keyspace, slot)];
+                let expected = [(tablet, model.all().remove(&tablet).unwrap_or_default())];
+                model.kept = Some((subject.engine().long_view(tablet).unwrap(), expected.into()));
             }
             Op::Scan { keyspace, slot, start, end } => {
                 scan(&*subject.engine(), &model, model.slots[&(keyspace, slot)], start, end);
