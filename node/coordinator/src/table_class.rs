@@ -75,11 +75,9 @@ async fn convert(
     };
     while here.view(wanted) == Some(to) && !handle.is_damaged() {
         here.has_room().map_err(|_| "the disk has no room to convert a table: enlarge it")?;
-        let (began, spare, own) =
-            (here.now(), here.disk().map_or(0, |disk| disk.left / 2), Arc::clone(handle));
-        let step = move |engine: &dyn Engine| {
-            engine.convert(own.tablet(), to, &|| !own.has_ended(), spare)
-        };
+        let (began, own) = (here.now(), Arc::clone(handle));
+        let step =
+            move |engine: &dyn Engine| engine.convert(own.tablet(), to, &|| !own.has_ended());
         let Some(step) = here.read_apart(step).await else { break };
         match here.readable(handle.partition(), "a table cannot be converted", step) {
             Some(Conversion::Passed(items)) => {

@@ -259,7 +259,7 @@ fn write_logs(format: LogFormat, audits: bool) {
     // Else a closed pipe would be reported on that pipe, by a panic.
     let logs = logs.log_internal_errors(false);
     // These fail only if there is a logger or a subscriber already, which then was set on purpose.
-    let _ = stator_store::disk::set_logger(LogTracer::new());
+    let _ = LogTracer::init();
     let _ = match format {
         LogFormat::Text => set_global_default(logs.with_ansi(false).finish()),
         LogFormat::Json => set_global_default(logs.json().finish()),

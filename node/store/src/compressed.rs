@@ -29,8 +29,8 @@ use self::cache::DictionaryCache;
 use self::codec::{Dictionary, DictionaryId, Encoder, dictionary_of};
 use self::state::State;
 use crate::{
-    Batch, Conversion, Engine, Entries, FileSpan, Ingestion, Pressure, ReadView, Result, TableFile,
-    Value, keys,
+    Batch, Conversion, Engine, Entries, FileSpan, Ingestion, KeyspaceUsage, Pressure, ReadView,
+    Result, TableFile, Urgency, Value, keys,
 };
 
 /// The key of a tablet's state, and the start of those of its dictionaries.
@@ -128,9 +128,8 @@ impl Engine for CompressedEngine {
         tablet: TabletId,
         class: TableClass,
         is_live: &dyn Fn() -> bool,
-        spare: u64,
     ) -> Result<Conversion> {
-        convert::Step { engine: self, tablet, is_live }.take(class, spare)
+        convert::Step { engine: self, tablet, is_live }.take(class)
     }
 
     fn drop_tablets(&self, tablets: &[TabletId]) -> Result<()> {
@@ -161,12 +160,12 @@ impl Engine for CompressedEngine {
         self.inner.free_replaced()
     }
 
-    fn make_room(&self, spare: u64) -> Result<()> {
-        self.inner.make_room(spare)
+    fn compact(&self, keyspace: u8, urgency: Urgency) {
+        self.inner.compact(keyspace, urgency);
     }
 
-    fn compact(&self, keyspace: u8, spare: u64) -> Result<bool> {
-        self.inner.compact(keyspace, spare)
+    fn keyspace_usage(&self) -> Vec<KeyspaceUsage> {
+        self.inner.keyspace_usage()
     }
 
     fn tablets(&self) -> Result<Vec<TabletId>> {
@@ -175,6 +174,10 @@ impl Engine for CompressedEngine {
 
     fn needed_room(&self) -> u64 {
         self.inner.needed_room()
+    }
+
+    fn reclaimable(&self) -> u64 {
+        self.inner.reclaimable()
     }
 
     fn files(&self, tablet: TabletId) -> Vec<FileSpan> {

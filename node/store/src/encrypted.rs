@@ -10,8 +10,8 @@ use stator_model::TabletId;
 
 use self::mask::Mask;
 use crate::{
-    Batch, Engine, Entries, Error, FileSpan, Ingestion, Pressure, ReadView, Result, TableFile,
-    Value,
+    Batch, Engine, Entries, Error, FileSpan, Ingestion, KeyspaceUsage, Pressure, ReadView, Result,
+    TableFile, Urgency, Value,
 };
 
 /// The keys of all tablets at one moment.
@@ -123,12 +123,12 @@ impl Engine for EncryptedEngine {
         self.inner.free_replaced()
     }
 
-    fn make_room(&self, spare: u64) -> Result<()> {
-        self.inner.make_room(spare)
+    fn compact(&self, keyspace: u8, urgency: Urgency) {
+        self.inner.compact(keyspace, urgency);
     }
 
-    fn compact(&self, keyspace: u8, spare: u64) -> Result<bool> {
-        self.inner.compact(keyspace, spare)
+    fn keyspace_usage(&self) -> Vec<KeyspaceUsage> {
+        self.inner.keyspace_usage()
     }
 
     fn tablets(&self) -> Result<Vec<TabletId>> {
@@ -137,6 +137,10 @@ impl Engine for EncryptedEngine {
 
     fn needed_room(&self) -> u64 {
         self.inner.needed_room()
+    }
+
+    fn reclaimable(&self) -> u64 {
+        self.inner.reclaimable()
     }
 
     fn files(&self, tablet: TabletId) -> Vec<FileSpan> {

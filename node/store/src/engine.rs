@@ -9,7 +9,7 @@ use bytes::Bytes;
 use stator_model::{TableClass, TabletId};
 
 use crate::batch::full_key;
-use crate::{Batch, Error, Result, Value};
+use crate::{Batch, Error, KeyspaceUsage, Result, Urgency, Value};
 
 /// How many keyspaces there are. Made at the first start; the number is on disk and never changes.
 pub const KEYSPACES: u8 = 16;
@@ -91,7 +91,7 @@ pub trait Engine: Send + Sync {
     fn reclaim(&self) -> Result<usize>;
 
     /// Gives back the space of what lay from the first key up to, and without, the last one. All of that is deleted, and
-    /// nothing comes there any more. Compactions give it back, too, but only while there is room for them, and late.
+    /// nothing comes there any more. Merges give it back, too, but they need room for all that stays.
     /// No crash keeps the drop and loses an earlier write to that keyspace.
     ///
     /// May take long: call it from a thread of its own.
@@ -109,28 +109,18 @@ pub trait Engine: Send + Sync {
         Ok(())
     }
 
-    /// Gives back the space of what is deleted or replaced, as far as that needs no more than `spare` bytes meanwhile. For a disk
-    /// that takes no new data: no compaction comes by itself there.
-    ///
-    /// May read gigabytes: call it from a thread of its own.
-    ///
-    /// # Errors
-    /// If a read or a write failed, or the store is poisoned.
-    fn make_room(&self, _spare: u64) -> Result<()> {
-        Ok(())
-    }
+    /// Asks for a full compaction of a keyspace, which frees its dead bytes. Never blocks: [`keyspace_usage`](Self::keyspace_usage) shows
+    /// how it goes. A restart forgets the request.
+    fn compact(&self, _keyspace: u8, _urgency: Urgency) {}
 
-    /// The same for one keyspace. Returns `false` if it is to be tried again later.
-    ///
-    /// # Errors
-    /// As [`Engine::make_room`].
-    fn compact(&self, _keyspace: u8, _spare: u64) -> Result<bool> {
-        Ok(true)
+    /// The live and dead bytes of each keyspace, and its merges. None without a disk. Never blocks.
+    fn keyspace_usage(&self) -> Vec<KeyspaceUsage> {
+        Vec::new()
     }
 
     /// Takes a step toward keeping the items of a tablet as a table class says. It changes nothing that can be read. One caller at a time.
     ///
-    /// `is_live` must be false before the tablet is dropped. The last step may take long, and `spare` bytes of the disk.
+    /// `is_live` must be false before the tablet is dropped.
     ///
     /// # Errors
     /// If a read or a write failed, or the store is poisoned.
@@ -139,7 +129,6 @@ pub trait Engine: Send + Sync {
         _tablet: TabletId,
         _class: TableClass,
         _is_live: &dyn Fn() -> bool,
-        _spare: u64,
     ) -> Result<Conversion> {
         Ok(Conversion::Done)
     }
@@ -152,6 +141,11 @@ pub trait Engine: Send + Sync {
 
     /// Bytes of the disk that may be needed for what is there already, before any are free again. 0 without a disk. Never blocks.
     fn needed_room(&self) -> u64 {
+        0
+    }
+
+    /// Bytes of the disk that merges give back before it is full, about. Never blocks.
+    fn reclaimable(&self) -> u64 {
         0
     }
 
@@ -173,14 +167,13 @@ pub trait Engine: Send + Sync {
         Ok(true)
     }
 
-    /// The files in use in which a read or [`is_sound`](Self::is_sound) has found damage. [`free_replaced`](Self::free_replaced)
+    /// The files in use in which a read, a merge or [`is_sound`](Self::is_sound) has found damage. [`free_replaced`](Self::free_replaced)
     /// drops one when all tablets are dropped that it [may hold](TableFile::may_hold).
     fn damaged_files(&self) -> Vec<TableFile> {
         Vec::new()
     }
 
-    /// How far background work on a keyspace is behind. A caller that skips commits must ask again and again: that keeps the
-    /// work going.
+    /// How far background work on a keyspace is behind.
     fn pressure(&self, keyspace: u8) -> Pressure;
 }
 
@@ -284,7 +277,7 @@ pub trait ReadView: Send {
 pub struct Pressure {
     /// Memtables that wait to be flushed.
     pub sealed_memtables: usize,
-    /// Overlapping runs in level 0 that wait to be compacted.
+    /// Overlapping runs in level 0 that wait to be merged.
     pub l0_runs: usize,
     /// Whether the memtables of all keyspaces together are half over their bound: the disk is slower
     /// than the writes, and no keyspace should take more until it has caught up.
@@ -296,7 +289,7 @@ impl Pressure {
     pub const SKIP_SEALED: usize = 3;
     /// Runs in level 0 from which on commits to a keyspace are skipped for a [`delay`](Self::delay).
     pub const SKIP_L0: usize = 18;
-    /// The same until they are compacted. Sealed memtables add to them, and at 30 fjall's `commit` sleeps.
+    /// The same until they are merged. Sealed memtables add to them, and at 30 fjall's `commit` sleeps.
     pub const STOP_L0: usize = 26;
     /// What each run between these two adds to the delay.
     const DELAY: Duration = Duration::from_millis(100);
@@ -310,7 +303,7 @@ impl Pressure {
 
     /// How long writes of clients wait before they are committed; [`Duration::MAX`] is until the keyspace has drained.
     ///
-    /// A flush is soon over, but a compaction can outlast the deadline of a request. So level 0 slows writes before it stops them.
+    /// A flush is soon over, but a merge can outlast the deadline of a request. So level 0 slows writes before it stops them.
     pub fn delay(self) -> Duration {
         let waits_for_flush = self.sealed_memtables >= Self::SKIP_SEALED || self.memory_full;
         if waits_for_flush || self.l0_runs >= Self::STOP_L0 {

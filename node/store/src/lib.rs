@@ -2,7 +2,7 @@
 //!
 //! A tablet is (keyspace, 8-byte prefix): the keys of one replica, in one of 16 keyspaces of one
 //! database per node. This crate owns what the bytes of keys and values mean, and is the only one
-//! that names fjall. It never sees JSON, Raft messages or a clock, and it never syncs on a commit:
+//! that names fjall. It never sees JSON, Raft messages or the time of day, and it never syncs on a commit:
 //! the Raft log replays what a crash takes away.
 //!
 //! What survives a crash: of each keyspace, a prefix of its own writes that is not older than the
@@ -34,6 +34,7 @@ pub mod record;
 pub mod shard;
 pub mod state;
 mod tombstone;
+mod usage;
 pub mod value;
 
 pub use batch::Batch;
@@ -51,6 +52,7 @@ pub use pass::Pass;
 pub use record::Malformed;
 pub use state::{ConfState, IndexTotals, PartitionState};
 pub use tombstone::Tombstone;
+pub use usage::{FileBytes, KeyspaceUsage, MergeProgress, Obstacle, Urgency};
 pub use value::Value;
 
 /// How many cases a property test runs: `base` times `STATOR_CASES`, the multiplier that all tests of

@@ -182,7 +182,7 @@ impl Environment for Node {
     }
 
     fn disk(&self) -> Option<Disk> {
-        self.space.left().map(|(left, size)| Disk { size, left })
+        self.space.left_soon().map(|(left, size)| Disk { size, left })
     }
 
     fn relief(&self) -> Option<u64> {

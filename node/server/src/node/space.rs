@@ -2,8 +2,8 @@
 //!
 //! A write that the file system cannot take ends the process, because what the disk holds is not known
 //! then, and a node on a full disk could not even be started to delete something. So a reserve is kept
-//! for what goes on without new data: reads, deletes, the log's next segments, flushes and compactions. How much these
-//! need follows from what is in the store: little while that is small, some gigabytes under heavy writes.
+//! for what goes on without new data: reads, deletes, the log's next segments, flushes and merges. How much these
+//! need follows from the largest keyspace of the store.
 
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
@@ -55,10 +55,10 @@ impl Space {
         Some((free.saturating_sub(reserve), whole))
     }
 
-    /// Bytes that the store may write to make room; `None` if there is room. The rest is for what goes on meanwhile.
-    pub(super) fn spare_if_low(&self) -> Option<u64> {
-        let (free, reserve, _) = self.measure()?;
-        (free < reserve).then_some(free / 4)
+    /// The same with the bytes that merges are about to give back. No disk is bought for these, and no record of a stream goes.
+    pub(super) fn left_soon(&self) -> Option<(u64, u64)> {
+        let (free, reserve, whole) = self.measure()?;
+        Some(((free + self.engine.reclaimable()).saturating_sub(reserve).min(whole), whole))
     }
 
     /// Bytes that are free, those of them that stay so, and all of the disk.

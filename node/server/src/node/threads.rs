@@ -208,12 +208,8 @@ pub(super) fn start(
         steps: steps("apply"),
     };
     executor.spawn_vital(apply_loop.run()).detach();
-    let sweep_loop = SweepLoop {
-        engine: Arc::clone(&engine),
-        space: Arc::clone(&space),
-        inbox: sweep_inbox,
-        steps: steps("sweep"),
-    };
+    let sweep_loop =
+        SweepLoop { engine: Arc::clone(&engine), inbox: sweep_inbox, steps: steps("sweep") };
     spawn("sweep", Box::new(move || sweep_loop.run()))?;
     let core_events = events.clone();
     let persist_loop = PersistLoop {

@@ -9,7 +9,7 @@ use stator_model::{TableClass, TabletId};
 use super::codec::{Decoder, Dictionary, DictionaryId, dictionary_of};
 use super::state::{self, Phase, State};
 use super::{CompressedEngine, OWN, train};
-use crate::{Batch, Conversion, Error, ReadView, Result, Value, keys};
+use crate::{Batch, Conversion, Error, ReadView, Result, Urgency, Value, keys};
 
 /// Bytes of one step, about. Other commits wait while these are written.
 const STEP_BYTES: usize = 256 << 10;
@@ -28,7 +28,7 @@ pub(super) struct Step<'a> {
 }
 
 impl Step<'_> {
-    pub(super) fn take(&self, class: TableClass, spare: u64) -> Result<Conversion> {
+    pub(super) fn take(&self, class: TableClass) -> Result<Conversion> {
         let (store, compresses) = (&*self.engine.inner, class == TableClass::InfrequentAccess);
         let Some(state) = State::read(store, self.tablet)? else {
             return if compresses { self.train() } else { Ok(Conversion::Done) };
@@ -38,10 +38,10 @@ impl Step<'_> {
             (Phase::Compressing(from), true) | (Phase::Expanding(from), false) => {
                 return self.pass(&state, from);
             }
-            (Phase::Compacting, true) if store.compact(self.tablet.keyspace, spare)? => {
+            (Phase::Compacting, true) => {
+                store.compact(self.tablet.keyspace, Urgency::IfWorthwhile);
                 Phase::Compressed
             }
-            (Phase::Compacting, true) => return Ok(Conversion::Later),
             // IMPORTANT: in a step of its own. A pass counts on all later commits to write the new form.
             (Phase::Expanding(_), true) => Phase::Compressing(Bytes::new()),
             (_, false) => Phase::Expanding(Bytes::new()),

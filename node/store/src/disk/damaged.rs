@@ -1,8 +1,7 @@
 //! Table files as the scrub and the repair see them, and how a damaged one leaves the disk (ADR 34).
 //!
 //! fjall drops tables by a range of keys, and with a table all others that lie in its range. So a damaged file goes when no tablet is
-//! left in its range. Until then its keyspace is flushed no more than writes need: a flush may start a compaction, and one that reads
-//! the damage ends the process.
+//! left in its range. Until then its level is not merged.
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
@@ -12,7 +11,7 @@ use fjall::AbstractTree as _;
 use lsm_tree::Table;
 use stator_model::TabletId;
 
-use super::FjallEngine;
+use super::Store;
 use super::reclaim::{drop_ranges, mark};
 use crate::{Error, KEYSPACES, Result, TableFile};
 
@@ -64,42 +63,43 @@ fn describe(keyspace: u8, table: &Table) -> TableFile {
 }
 
 /// See [`crate::Engine::table_files`].
-pub(super) fn all(engine: &FjallEngine) -> Vec<TableFile> {
+pub(super) fn all(store: &Store) -> Vec<TableFile> {
     let mut files = Vec::new();
-    for (id, keyspace) in (0..KEYSPACES).zip(engine.keyspaces.iter()) {
+    for (id, keyspace) in (0..KEYSPACES).zip(store.keyspaces.iter()) {
         files.extend(keyspace.tree.current_version().iter_tables().map(|it| describe(id, it)));
     }
     files
 }
 
 /// See [`crate::Engine::damaged_files`].
-pub(super) fn known(engine: &FjallEngine) -> Vec<TableFile> {
-    let mut files = if engine.search.has_found() { all(engine) } else { Vec::new() };
-    files.retain(|file| engine.search.is_damaged(&file.path));
+pub(super) fn known(store: &Store) -> Vec<TableFile> {
+    let mut files = if store.search.has_found() { all(store) } else { Vec::new() };
+    files.retain(|file| store.search.is_damaged(&file.path));
     files
 }
 
 /// See [`crate::Engine::is_sound`].
-pub(super) fn is_sound(engine: &FjallEngine, file: &TableFile) -> Result<bool> {
+pub(super) fn is_sound(store: &Store, file: &TableFile) -> Result<bool> {
     // It keeps the file on the disk.
-    let version = engine.keyspace(file.keyspace)?.tree.current_version();
+    let version = store.keyspace(file.keyspace)?.tree.current_version();
     if version.iter_tables().all(|table| table.id() != file.id) {
         return Ok(true);
     }
-    let damage = engine.search.check(&file.path);
+    let damage = store.search.check(&file.path);
     Ok(damage.map_err(|error| Error::io("reading", &file.path, error))?.is_none())
 }
 
 /// Drops the damaged files that no tablet needs.
-pub(super) fn drop_unused(engine: &FjallEngine) -> Result<()> {
-    let damaged = known(engine);
-    engine.search.retain(|path| path.exists() || damaged.iter().any(|file| file.path == path));
+pub(super) fn drop_unused(store: &Store) -> Result<()> {
+    let damaged = known(store);
+    store.search.retain(|path| path.exists() || damaged.iter().any(|file| file.path == path));
     for file in damaged {
-        let is_complete = engine.live.is_complete.lock().unwrap_or_else(PoisonError::into_inner);
-        if !*is_complete || engine.live.any_in(&file) {
+        let is_complete = store.live.is_complete.lock().unwrap_or_else(PoisonError::into_inner);
+        if !*is_complete || store.live.any_in(&file) {
             continue;
         }
-        drop_ranges(engine, file.keyspace, |keyspace| {
+        let keyspace = store.keyspace(file.keyspace)?;
+        drop_ranges(store, file.keyspace, |keyspace| {
             let version = keyspace.tree.current_version();
             let table = version.iter_tables().filter(|table| table.id() == file.id);
             let bound = |key: &[u8]| Bound::Included(key.to_vec());
@@ -107,7 +107,7 @@ pub(super) fn drop_unused(engine: &FjallEngine) -> Result<()> {
             ranges.map(|range| (bound(range.min()), bound(range.max()))).collect()
         })?;
         // The newest table may be gone: see `reclaim`.
-        mark(engine, engine.keyspace(file.keyspace)?)?;
+        mark(store, keyspace)?;
     }
     Ok(())
 }

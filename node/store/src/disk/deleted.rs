@@ -43,7 +43,7 @@ impl Deleted {
         Self { directory: directory.to_owned(), note, seen, doomed, nameless }
     }
 
-    /// Opens the files that fjall is going to delete when it opens the store. A kill during compactions leaves a gigabyte of them.
+    /// Opens the files that fjall is going to delete when it opens the store. A kill during a merge leaves gigabytes of them.
     pub(super) fn keep_outdated(&mut self, files: &[PathBuf], free_bytes: u64) {
         if free_bytes >= AMPLE_SPACE {
             let is_large = |file: &&PathBuf| file.metadata().is_ok_and(|about| about.len() > STEP);
@@ -51,8 +51,9 @@ impl Deleted {
         }
     }
 
-    /// Opens the tables that compactions have replaced since the last call, and finds the files that have lost their names.
-    pub(super) fn look(&mut self, keyspaces: &[Keyspace]) {
+    /// Opens the tables that merges have replaced since the last call, and finds the files that have lost their names. Returns whether
+    /// the tables of a keyspace have changed.
+    pub(super) fn look(&mut self, keyspaces: &[Keyspace]) -> bool {
         self.seen.resize_with(keyspaces.len(), Default::default);
         let (mut replaced, mut has_changed) = (Vec::new(), false);
         for (keyspace, (id, tables)) in keyspaces.iter().zip(&mut self.seen) {
@@ -78,6 +79,7 @@ impl Deleted {
             self.note.wait_for_readers();
             self.nameless.extend(gone);
         }
+        has_changed
     }
 
     /// Frees some bytes. Returns whether there were any.

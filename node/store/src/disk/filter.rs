@@ -1,7 +1,10 @@
 //! The compaction filter that destroys what dropped tablets left in tables shared with others. It sees each item, so it is
-//! also where a compaction keeps its [`Pace`].
+//! also where a merge keeps its [`Pace`], counts its progress, and is stopped.
 
+use std::cell::RefCell;
 use std::collections::BTreeSet;
+use std::io;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use fjall::compaction::filter::{
@@ -9,7 +12,24 @@ use fjall::compaction::filter::{
 };
 use stator_model::TabletId;
 
-use super::pace::Pace;
+use super::merges::Running;
+use super::pace::{Pace, STRETCH};
+
+/// When the store is closed, a merge may go on for so many stretches. One that is stopped is lost, and leaves its files to the next start.
+const LAST_STRETCHES: usize = 1_024;
+
+thread_local! {
+    /// The merge of this thread. fjall makes its filter here, and passes nothing along.
+    static MERGE: RefCell<Option<Arc<Running>>> = const { RefCell::new(None) };
+}
+
+/// Does a merge, whose filter counts the values that it reads.
+pub(super) fn counting<T>(running: &Arc<Running>, merge: impl FnOnce() -> T) -> T {
+    MERGE.set(Some(Arc::clone(running)));
+    let outcome = merge();
+    MERGE.set(None);
+    outcome
+}
 
 /// The dropped tablets of which something may be left. Prefixes are never reused, so nothing that
 /// lives can get into this set. Not on disk: at start the caller drops again what no group names.
@@ -61,7 +81,9 @@ impl Factory for DropFilters {
             prefixes: prefixes.map(|tablet| tablet.prefix.to_be_bytes()).collect(),
             last: None,
             pace: Arc::clone(&self.pace),
+            running: MERGE.with_borrow(Clone::clone),
             merged: 0,
+            last_stretches: 0,
         })
     }
 }
@@ -71,8 +93,11 @@ struct DropFilter {
     /// The prefix asked about last, and whether it is dropped: keys come in order.
     last: Option<([u8; 8], bool)>,
     pace: Arc<Pace>,
+    running: Option<Arc<Running>>,
     /// Bytes since the last pause.
     merged: usize,
+    /// Stretches since the store was closed.
+    last_stretches: usize,
 }
 
 impl DropFilter {
@@ -98,7 +123,17 @@ impl CompactionFilter for DropFilter {
         _context: &Context,
     ) -> CompactionFilterResult {
         self.merged += item.key().len() + item.value()?.len();
-        self.pace.merged(&mut self.merged);
+        if let Some(running) = &self.running {
+            running.merged.fetch_add(1, Ordering::Relaxed);
+        }
+        if self.merged >= STRETCH {
+            self.merged = 0;
+            self.pace.rest();
+            self.last_stretches += usize::from(self.pace.is_closed());
+        }
+        if self.last_stretches > LAST_STRETCHES {
+            return Err(io::Error::other("the node stops, and merges this again later").into());
+        }
         // Destroy leaves no tombstone: older versions below may show again, unread.
         Ok(if self.is_dropped(item.key()) { Verdict::Destroy } else { Verdict::Keep })
     }

@@ -7,14 +7,17 @@
 //! counts that as memory that is free again. Hence `finish` has it flushed before: first while others commit, then what
 //! little came since, behind the gate.
 
+use std::ops::Bound;
 use std::sync::Arc;
 
 use fjall::{Keyspace, Slice};
 use stator_model::TabletId;
 
-use super::{FjallEngine, reclaim};
+use super::gaps::span::Span;
+use super::planted::Defect;
+use super::{Store, reclaim};
 use crate::batch::full_key;
-use crate::engine::{Ascending, Ingestion, check_tablet};
+use crate::engine::{Ascending, Ingestion, check_tablet, full_bounds};
 use crate::{Result, Value};
 
 /// fjall does not export the type of its ingestions: this stands for one.
@@ -28,7 +31,7 @@ enum IngestionCall {
 self_cell::self_cell!(
     /// An ingestion, and the store whose keyspace it borrows.
     struct Writing {
-        owner: Arc<FjallEngine>,
+        owner: Arc<Store>,
         #[not_covariant]
         dependent: Tables,
     }
@@ -37,17 +40,17 @@ self_cell::self_cell!(
 struct Ingesting {
     tablet: TabletId,
     order: Ascending,
+    bytes: u64,
     writing: Writing,
 }
 
 /// See [`crate::Engine::ingest`].
-pub(super) fn begin(engine: Arc<FjallEngine>, tablet: TabletId) -> Result<Box<dyn Ingestion>> {
+pub(super) fn begin(store: Arc<Store>, tablet: TabletId) -> Result<Box<dyn Ingestion>> {
     check_tablet(tablet)?;
-    engine.check_poison()?;
-    let writing = Writing::try_new(engine, |engine| {
-        engine.written(tables(engine.keyspace(tablet.keyspace)?))
-    })?;
-    Ok(Box::new(Ingesting { tablet, order: Ascending::default(), writing }))
+    store.check_poison()?;
+    let writing =
+        Writing::try_new(store, |store| store.written(tables(store.keyspace(tablet.keyspace)?)))?;
+    Ok(Box::new(Ingesting { tablet, order: Ascending::default(), bytes: 0, writing }))
 }
 
 fn tables(keyspace: &Keyspace) -> fjall::Result<Tables<'_>> {
@@ -64,19 +67,28 @@ impl Ingestion for Ingesting {
     fn put(&mut self, key: &[u8], value: Value) -> Result<()> {
         // IMPORTANT: fjall panics otherwise.
         self.order.check(self.tablet, key)?;
+        self.bytes += (key.len() + value.len()) as u64;
         let call =
             IngestionCall::Write(Slice::from(full_key(self.tablet, key)), value.into_slice());
-        self.writing.with_dependent_mut(|engine, tables| engine.written(tables(call)))
+        self.writing.with_dependent_mut(|store, tables| store.written(tables(call)))
     }
 
     fn finish(mut self: Box<Self>) -> Result<()> {
-        let id = self.tablet.keyspace;
-        self.writing.with_dependent_mut(|engine, tables| {
-            let keyspace = engine.keyspace(id)?;
-            reclaim::flush(engine, keyspace)?;
-            let _gate = engine.gate.enter();
-            reclaim::flush(engine, keyspace)?;
-            engine.written(tables(IngestionCall::Finish))
+        let Self { tablet, bytes, .. } = *self;
+        let id = tablet.keyspace;
+        self.writing.with_dependent_mut(|store, tables| {
+            let keyspace = store.keyspace(id)?;
+            reclaim::flush(store, keyspace)?;
+            let _gate = store.gate.enter();
+            reclaim::flush(store, keyspace)?;
+            // Before the tables count: a full compaction under way has to find room for them.
+            store.count_written(id, bytes);
+            store.written(tables(IngestionCall::Finish))?;
+            if !Defect::IngestionKeepsGaps.is_armed() {
+                let all = full_bounds(tablet, Bound::Unbounded, Bound::Unbounded);
+                store.gaps.forget(id, &Span::between(all));
+            }
+            Ok(())
         })
     }
 }

@@ -1,7 +1,7 @@
 //! A view that may be kept for minutes, such as while a replica is sent.
 //!
 //! While a snapshot is open, fjall keeps every later version of every keyspace, with its memtables and files, and counts none of them.
-//! So this takes the one version that a snapshot reads, and closes the snapshot. Compactions may then drop what the view shows, but only
+//! So this takes the one version that a snapshot reads, and closes the snapshot. Merges may then drop what the view shows, but only
 //! from new files. The version's last memtable still takes writes, which the sequence number hides.
 
 use std::ops::Bound;
@@ -11,7 +11,7 @@ use fjall::{AbstractTree as _, Keyspace, KvPair};
 use lsm_tree::Tree;
 use stator_model::TabletId;
 
-use super::FjallEngine;
+use super::Store;
 use super::search::Search;
 use super::view::entries;
 use crate::engine::{check_tablet, full_bounds, is_empty_range};
@@ -60,11 +60,11 @@ pub(super) struct LongView {
 }
 
 impl LongView {
-    pub(super) fn take(engine: &FjallEngine, tablet: TabletId) -> Result<Self> {
+    pub(super) fn take(store: &Store, tablet: TabletId) -> Result<Self> {
         check_tablet(tablet)?;
-        let keyspace = engine.keyspace(tablet.keyspace)?.clone();
-        let gate = engine.gate.enter();
-        let snapshot = engine.db.snapshot();
+        let keyspace = store.keyspace(tablet.keyspace)?.clone();
+        let gate = store.gate.enter();
+        let snapshot = store.db.snapshot();
         drop(gate);
         let seqno = snapshot.seqno();
         let version = keyspace.tree.get_version_history_lock().get_version_for_snapshot(seqno);
@@ -76,8 +76,8 @@ impl LongView {
             Box::new(found.map(|entry| Ok(entry.map(|entry| (entry.key.user_key, entry.value))?)))
         });
         let held = Held { keyspace: tablet.keyspace, version: Arc::clone(&version) };
-        engine.held_versions.lock().push(held);
-        Ok(Self { tablet, version, keyspace, search: Arc::clone(&engine.search) })
+        store.held_versions.lock().push(held);
+        Ok(Self { tablet, version, keyspace, search: Arc::clone(&store.search) })
     }
 }
 
@@ -105,7 +105,7 @@ mod tests {
 
     use super::*;
     use crate::disk::reclaim::flush;
-    use crate::{Batch, Engine as _, Options};
+    use crate::{Batch, Engine as _, FjallEngine, Options, Urgency};
 
     const TABLET: TabletId = TabletId { keyspace: 0, prefix: 1 << 32 };
 
@@ -127,9 +127,9 @@ mod tests {
     fn a_long_view_keeps_what_it_reads_and_nothing_that_came_later() {
         let folder = tempfile::tempdir().unwrap();
         let engine = FjallEngine::open(folder.path(), Options::default()).unwrap();
-        let keyspace = &engine.keyspaces[0];
+        let keyspace = &engine.store.keyspaces[0];
         put(&engine, b"in a file", 0);
-        flush(&engine, keyspace).unwrap();
+        flush(&engine.store, keyspace).unwrap();
         put(&engine, b"in a memtable", 0);
         let view = engine.long_view(TABLET).unwrap();
 
@@ -139,7 +139,7 @@ mod tests {
                 put(&engine, key.as_bytes(), round);
             }
             memtables.push(Arc::downgrade(&keyspace.tree.active_memtable()));
-            flush(&engine, keyspace).unwrap();
+            flush(&engine.store, keyspace).unwrap();
         }
         keyspace.major_compact().unwrap();
         let memtables = || memtables.iter().filter(|memtable| memtable.strong_count() > 0).count();
@@ -148,11 +148,12 @@ mod tests {
         let values = view.scan(TABLET, Bound::Unbounded, Bound::Unbounded);
         assert_eq!(values.map(|entry| entry.unwrap().1[0]).collect::<Vec<_>>(), [0, 0]);
 
-        assert!(!engine.compact(0, u64::MAX).unwrap(), "a rewrite would take room, and free none");
+        engine.compact(0, Urgency::Always);
+        assert!(engine.store.held_versions.holds(0), "a compaction would take room, and free none");
 
         drop(view);
         assert_eq!(files(), 2, "the thread that drops a view deletes files");
         assert!(is_freed(&engine, || memtables() == 0 && files() == 1), "its own version stays");
-        assert!(engine.compact(0, u64::MAX).unwrap());
+        assert!(is_freed(&engine, || !engine.keyspace_usage()[0].is_compacting));
     }
 }

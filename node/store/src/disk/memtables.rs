@@ -47,7 +47,7 @@ mod tests {
     fn a_store_keeps_a_memtable_beside_fjall_but_not_for_ever() {
         let folder = tempfile::tempdir().unwrap();
         let engine = FjallEngine::open(folder.path(), Options::default()).unwrap();
-        let keyspace = &engine.keyspaces[0];
+        let keyspace = &engine.store.keyspaces[0];
         let memtable = Arc::downgrade(&keyspace.tree.active_memtable());
         assert!(eventually(|| memtable.strong_count() == 2), "it is not kept");
         keyspace.insert("key", "value").unwrap();

@@ -1,25 +1,23 @@
 //! Opening the store's directory.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::time::Duration;
 
-use fjall::compaction::Leveled;
 use fjall::compaction::filter::Factory;
 use fjall::config::PartitioningPolicy;
-use fjall::{CompressionType, Database, Keyspace, KeyspaceCreateOptions, LsmError, PersistMode};
+use fjall::{CompressionType, Database, Keyspace, LsmError, PersistMode};
 
 use super::deleted::Deleted;
 use super::filter::{DropFilters, Dropped};
 use super::format::{self, Format};
-use super::overdue::{self, Overdue};
+use super::gaps::Gaps;
 use super::pace::Pace;
 use super::sealed::{self, Note};
-use super::upkeep::Upkeep;
+use super::threads::Threads;
 use super::values::ValueCache;
-use super::{FjallEngine, backlog, fresh, gate, memory, reclaim};
+use super::{FjallEngine, Store, fresh, steering};
 use crate::error::EngineFailure;
 use crate::journal::CheckedJournals;
 use crate::{Error, KEYSPACES, Result, journal};
@@ -29,33 +27,33 @@ const MIB: u64 = 1024 * 1024;
 /// fjall seals a journal past 64 MB.
 pub(super) const JOURNAL_BYTES: u64 = 64 * MIB;
 
-/// The size of a table. What a dropped tablet leaves behind lies in tables shared with others, at
-/// most two a level: smaller tables leave less.
-pub(super) const TABLE_BYTES: u64 = 16 * MIB;
-
-/// So many flushed tables are merged into the next level at once. Each merge rewrites all of that level, for items come in no
-/// order: with 8 instead of fjall's 4 writes cost half the compaction, and reads as much as before.
-pub(super) const RUNS: u8 = 8;
-
-const WORKERS: NonZeroUsize = NonZeroUsize::new(4).unwrap();
-
-/// How the store uses memory and threads.
+/// How the store uses memory, and when it works on dead data.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Bytes of all memtables together (`storage.writeBuffer`). Each keyspace's share of it is fixed
-    /// when the store is made; the bound on all of them is not.
+    /// Bytes of all memtables together (`storage.writeBuffer`).
     pub write_buffer: u64,
     /// Bytes of the caches of blocks and of values together.
     pub cache: u64,
     /// Bytes of the dictionaries that are kept ready: see [`crate::compressed`].
     pub dictionaries: u64,
-    /// Threads that flush and compact: 4 by default, on any number of cores. The first of several only flushes.
-    pub workers: NonZeroUsize,
+    /// No keyspace is compacted by itself for fewer dead bytes.
+    pub least_dead: u64,
+    /// A keyspace that is hardly written for so long is compacted for fewer dead bytes than a busy one.
+    pub calm_after: Duration,
+    /// A read that takes so long to find its next key has crossed what later reads should jump over.
+    pub slow_step: Duration,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { write_buffer: 128 * MIB, cache: 64 * MIB, dictionaries: 96 * MIB, workers: WORKERS }
+        Self {
+            write_buffer: 128 * MIB,
+            cache: 64 * MIB,
+            dictionaries: 96 * MIB,
+            least_dead: 16 * MIB,
+            calm_after: Duration::from_secs(60),
+            slow_step: Duration::from_micros(20),
+        }
     }
 }
 
@@ -66,10 +64,8 @@ impl Options {
     }
 
     /// Bytes at which one keyspace's memtable is sealed: 16 MiB by default. More than an equal share, for
-    /// writes are seldom spread evenly, and a busy keyspace is compacted the less the larger its tables
-    /// are; [`memory::Bound`] seals the largest when all together need too much. Not much more either: all
-    /// versions of an item stay in the memtable, and a scan crosses them.
-    fn memtable(&self) -> u64 {
+    /// writes are seldom spread evenly, and a busy keyspace is merged the less the larger its tables are.
+    pub(super) fn memtable(&self) -> u64 {
         (self.write_buffer / 8).clamp(4 * 1024, JOURNAL_BYTES)
     }
 
@@ -111,7 +107,6 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
     let mut deleted = Deleted::new(path, Arc::clone(&note));
     let existing = match found {
         Some(format) => {
-            settle(path, &format)?;
             let free = rustix::fs::statvfs(path).map_or(0, |it| it.f_bavail * it.f_frsize);
             deleted.keep_outdated(&format::outdated(path, &format)?, free);
             Some(format)
@@ -123,61 +118,56 @@ pub(super) fn open(path: &Path, options: Options) -> Result<FjallEngine> {
     let opened = create(path, &options, (&dropped, &pace));
     let (db, keyspaces) = opened.map_err(|error| name_file(path, existing.as_ref(), error))?;
     let format = Format { keyspaces: keyspaces.iter().map(|keyspace| keyspace.id()).collect() };
-    let memtable = match existing {
-        Some(existing) if existing == format => {
-            overdue::stored_limit(path, &format).map_err(|failure| opening(path, failure))?
-        }
+    match existing {
+        Some(existing) if existing == format => {}
         Some(_) => return Err(format::names_lost(path)),
         None => {
             db.persist(PersistMode::SyncAll).map_err(|failure| opening(path, failure))?;
             sync_keyspaces(path)?;
             format::write(path, &format)?;
-            options.memtable()
         }
-    };
+    }
+    let restored = steering::restore(path, &format, options.memtable());
+    restored.map_err(|failure| opening(path, failure.into()))?;
     #[cfg(all(target_os = "linux", not(portable)))]
     let spread = super::spread::Spread::start(keyspaces.iter().map(|it| it.path().join("tables")));
-    let memory = memory::Bound(options.write_buffer);
-    let (search, poisoned) = (Arc::default(), Arc::new(AtomicBool::new(false)));
-    let backlog = backlog::Backlog::start(backlog::Work {
-        db: db.clone(),
-        keyspaces: Arc::clone(&keyspaces),
-        memory,
-        search: Arc::clone(&search),
-        poisoned: Arc::clone(&poisoned),
-    });
-    let upkeep = Upkeep::start((db.clone(), Arc::clone(&keyspaces)), Arc::clone(&pace), deleted);
-    let engine = FjallEngine {
+    let store = Arc::new(Store {
         path: path.to_path_buf(),
-        memory,
-        workers: options.workers,
         journaling,
-        needed: AtomicU64::new(0),
-        gate: gate::Gate::default(),
+        needs: Default::default(),
+        gate: Default::default(),
         values: ValueCache::new(options.value_cache()),
+        gaps: Gaps::new(options.slow_step),
+        options,
         keyspaces,
-        overdue: std::array::from_fn(|_| Overdue::new(memtable)),
+        written_bytes: Default::default(),
+        merges: Default::default(),
+        compactions: Default::default(),
+        pace,
         dropped,
         live: Default::default(),
-        graveyard: reclaim::Graveyard::default(),
+        graveyard: Default::default(),
         held_versions: Default::default(),
         seen_versions: Default::default(),
-        search,
+        search: Arc::default(),
         note,
-        cut: journals.cut,
-        poisoned,
-        backlog: backlog.map_err(|error| Error::io("opening", path, error))?,
-        pace,
-        _upkeep: upkeep.map_err(|error| Error::io("opening", path, error))?,
+        is_poisoned: false.into(),
+        failure: None.into(),
+        db,
+    });
+    let threads = Threads::start(&store, deleted);
+    let engine = FjallEngine {
+        _threads: threads.map_err(|error| Error::io("opening", path, error))?,
         #[cfg(all(target_os = "linux", not(portable)))]
         _spread: spread,
-        db,
+        cut: journals.cut,
+        store,
     };
     engine.usage()?;
     Ok(engine)
 }
 
-/// Checks what is there before fjall sees it, cuts the newest journal's torn end, and returns the
+/// Checks what is there before fjall sees it, cuts the newest journal's torn end, takes over its merges, and returns the
 /// store's format, if there is a store, and what its journals are.
 fn check(path: &Path) -> Result<(Option<Format>, CheckedJournals)> {
     // IMPORTANT: nothing may be cut while another process writes. fjall takes the same lock after
@@ -190,6 +180,9 @@ fn check(path: &Path) -> Result<(Option<Format>, CheckedJournals)> {
             format::check_keyspaces(path, format)?;
             journals = journal::check(path)?;
             sealed::check(path, &journals.sealed, |keyspace| format::flushed(path, keyspace))?;
+            settle(path, format)?;
+            let explain = |error| name_file(path, Some(format), error);
+            steering::take_over(path, format).map_err(|it| explain(opening(path, it.into())))?;
         }
         None => format::clear_unfinished(path)?,
     }
@@ -214,7 +207,7 @@ pub(super) fn create(
     filters: (&Arc<Dropped>, &Arc<Pace>),
 ) -> Result<(Database, Arc<[Keyspace]>)> {
     let db = open_database(path, options, filters)?;
-    let keyspaces = open_keyspaces(path, &db, options)?;
+    let keyspaces = open_keyspaces(path, &db)?;
     Ok((db, keyspaces))
 }
 
@@ -235,23 +228,21 @@ fn open_database(
         .journal_compression(CompressionType::None)
         .max_journaling_size(options.journaling(path))
         .cache_size(options.cache - options.value_cache())
-        .worker_threads(options.workers.get())
+        // It only flushes.
+        .worker_threads(1)
         .with_compaction_filter_factories(Arc::new(filters))
         .open()
         .map_err(|failure| opening(path, failure))
 }
 
-fn open_keyspaces(path: &Path, db: &Database, options: &Options) -> Result<Arc<[Keyspace]>> {
+fn open_keyspaces(path: &Path, db: &Database) -> Result<Arc<[Keyspace]>> {
     let create = || {
-        let leveled = Leveled::default().with_l0_threshold(RUNS);
-        KeyspaceCreateOptions::default()
+        steering::new_keyspace_options()
             .manual_journal_persist(true)
-            .max_memtable_size(options.memtable())
             // In blocks of 4 KB. In one piece, a table's index has 200 KB, and so has the filter of small items: each read that
             // misses the cache would load them. Filters of level 0 stay in memory.
             .index_block_partitioning_policy(PartitioningPolicy::all(true))
             .filter_block_partitioning_policy(PartitioningPolicy::new([false, true]))
-            .compaction_strategy(Arc::new(leveled.with_table_target_size(TABLE_BYTES)))
     };
     (0..KEYSPACES)
         .map(|id| db.keyspace(&keyspace_name(id), create))

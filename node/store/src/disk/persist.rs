@@ -6,16 +6,11 @@
 //! 19 ms and persist p50 0.5 ms, against 26 and 22 ms without.
 
 use std::fs::File;
-use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
-use fjall::{Database, Keyspace, PersistMode};
+use fjall::PersistMode;
 
-use super::FjallEngine;
-use super::memory::Bound;
-use super::sealed::Note;
-use super::search::Search;
+use super::Store;
 use crate::{Error, Result, journal};
 
 /// Fewer dirty bytes delay no sync by much, and to write them out costs a commit of the file system.
@@ -27,31 +22,15 @@ const WRITE_OUT_FROM: u64 = 512 << 10;
 ///
 /// Keeps the store open until it is dropped.
 pub struct Persister {
-    path: PathBuf,
-    db: Database,
-    keyspaces: Arc<[Keyspace]>,
-    search: Arc<Search>,
-    note: Arc<Note>,
-    poisoned: Arc<AtomicBool>,
-    memory: Bound,
+    store: Arc<Store>,
     newest: Option<File>,
     /// The size of the memtables at the last write-out. They grow as the journal does, and a flush only brings the next one forward.
     written_out_at: u64,
 }
 
 impl Persister {
-    pub(super) fn new(engine: &FjallEngine) -> Self {
-        Self {
-            path: engine.path.clone(),
-            db: engine.db.clone(),
-            keyspaces: Arc::clone(&engine.keyspaces),
-            search: Arc::clone(&engine.search),
-            note: Arc::clone(&engine.note),
-            poisoned: Arc::clone(&engine.poisoned),
-            memory: engine.memory,
-            newest: None,
-            written_out_at: 0,
-        }
+    pub(super) const fn new(store: Arc<Store>) -> Self {
+        Self { store, newest: None, written_out_at: 0 }
     }
 
     /// Writes the journal's dirty pages out, if there are many. Says nothing about durability: the last bytes of the
@@ -61,20 +40,16 @@ impl Persister {
     /// # Errors
     /// [`Error::Poisoned`] if the disk refused; the same then holds for every write.
     pub fn write_out(&mut self) -> Result<()> {
-        if self.db.write_buffer_size().abs_diff(self.written_out_at) >= WRITE_OUT_FROM {
+        if self.store.db.write_buffer_size().abs_diff(self.written_out_at) >= WRITE_OUT_FROM {
             self.sync_journal()?;
         }
-        self.relieve_memory()
+        self.store.relieve_memory()
     }
 
     fn sync_journal(&mut self) -> Result<()> {
-        self.written_out_at = self.db.write_buffer_size();
-        self.newest_journal()?.sync_data().map_err(|error| self.poison(error.into()))
-    }
-
-    fn relieve_memory(&self) -> Result<()> {
-        let relieved = self.memory.relieve(&self.db, &self.keyspaces);
-        relieved.map_err(|failure| self.poison(failure))
+        self.written_out_at = self.store.db.write_buffer_size();
+        let synced = self.newest_journal()?.sync_data();
+        self.store.written(synced.map_err(fjall::Error::from))
     }
 
     /// Makes durable what was committed before the call.
@@ -83,15 +58,13 @@ impl Persister {
     /// [`Error::Poisoned`] if the sync failed, now or earlier. It is never tried again. Any other if the
     /// journals cannot be listed, read or noted.
     pub fn persist_step(&mut self) -> Result<()> {
-        if self.poisoned.load(Ordering::Acquire) {
-            return Err(Error::Poisoned { source: None });
-        }
+        self.store.check_poison()?;
         // A newer one may have been begun since.
         self.newest = None;
         self.sync_journal()?;
-        self.relieve_memory()?;
-        self.db.persist(PersistMode::SyncData).map_err(|failure| self.poison(failure))?;
-        self.note.refresh()
+        self.store.relieve_memory()?;
+        self.store.written(self.store.db.persist(PersistMode::SyncData))?;
+        self.store.note.refresh()
     }
 
     /// The journal that was the newest when the store was synced last, opened. One that was begun since
@@ -101,17 +74,11 @@ impl Persister {
         let file = match self.newest.take() {
             Some(file) => file,
             None => {
-                let newest = journal::list(&self.path)?.pop();
-                let path = newest.map_or_else(|| self.path.clone(), |journal| journal.path);
+                let newest = journal::list(&self.store.path)?.pop();
+                let path = newest.map_or_else(|| self.store.path.clone(), |journal| journal.path);
                 File::open(&path).map_err(|error| Error::io("opening", &path, error))?
             }
         };
         Ok(self.newest.insert(file))
-    }
-
-    fn poison(&self, failure: fjall::Error) -> Error {
-        let error = self.search.explain_write(&self.keyspaces, failure);
-        self.poisoned.store(true, Ordering::Release);
-        error
     }
 }

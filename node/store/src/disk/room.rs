@@ -1,42 +1,120 @@
-//! How much room the store needs on its disk for what it has taken already.
+//! How much of the disk the store needs for what it has taken already, and how much of it a merge may take.
 //!
-//! A compaction writes all that it merges anew before it lets the old tables go, and several run at once. Memtables become
-//! tables, which are merged in their turn; journals grow until the oldest is of no use any more. Taking new data while
-//! less than this is free may leave the store without the room to become smaller.
+//! A merge writes all that it keeps before the old files go. Memtables become tables, and journals grow until the oldest is of no use any
+//! more. Taking new data while less than this is free may leave the store without the room to become smaller.
 
-use fjall::{AbstractTree, Keyspace};
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use super::FjallEngine;
-use super::open::{JOURNAL_BYTES, TABLE_BYTES};
+use super::Store;
+use super::merges::rule::Limits;
+use super::merges::{Reserved, tree_of};
+use super::open::JOURNAL_BYTES;
 
-/// Below the first level a merge takes a table, and the ten or so that lie under it.
-const DEEPER: u64 = 12 * TABLE_BYTES;
+/// What the Raft log may need of the same disk, at most.
+const FOR_LOG: u64 = 128 << 20;
 
-impl FjallEngine {
-    /// Bytes that merges and journals may write before any are free again. `journals` are those that there are.
-    pub(super) fn needed_beside_memtables(&self, journals: u64) -> u64 {
-        let mut merges: Vec<u64> = self.keyspaces.iter().map(largest_merge).collect();
-        merges.sort_unstable_by(|one, other| other.cmp(one));
-        // One worker only flushes, but `backlog` merges too.
-        let merges: u64 = merges.into_iter().take(self.workers.get()).sum();
-        // The newest counts with its whole length, whatever is written of it.
-        let sealed = journals.saturating_sub(JOURNAL_BYTES);
-        merges + (self.journaling + JOURNAL_BYTES).saturating_sub(sealed)
+/// Bytes that may be needed, as of the last [`update`]: to find them takes locks that are held while the disk is waited for.
+#[derive(Debug, Default)]
+pub(super) struct Needs {
+    journals: AtomicU64,
+    merges: AtomicU64,
+}
+
+/// `journals` are the bytes of those that there are.
+pub(super) fn update(store: &Store, journals: u64) {
+    // The newest counts with its whole length, whatever is written of it.
+    let sealed = journals.saturating_sub(JOURNAL_BYTES);
+    let growth = (store.journaling + JOURNAL_BYTES).saturating_sub(sealed);
+    store.needs.journals.store(growth, Ordering::Relaxed);
+    let disk = Room::measure(store).disk;
+    let reserve = |(id, keyspace)| {
+        let live = store.compactions.live(id).at_most(store.written_to(id));
+        tree_of(store, keyspace).reserve(live, disk)
+    };
+    let merges = (0..).zip(store.keyspaces.iter()).map(reserve).max().unwrap_or(0);
+    store.needs.merges.store(merges, Ordering::Relaxed);
+}
+
+/// See [`crate::Engine::needed_room`]. What a merge has written is no longer free, and no longer needed.
+pub(super) fn needed(store: &Store) -> u64 {
+    let Reserved { bytes, written } = store.merges.reserved();
+    let merges = store.needs.merges.load(Ordering::Relaxed).max(bytes);
+    for_journals_and_flushes(store) + (merges - written)
+}
+
+/// What merges have taken beyond the reserve.
+pub(super) fn borrowed(store: &Store) -> u64 {
+    store.merges.reserved().bytes.saturating_sub(store.needs.merges.load(Ordering::Relaxed))
+}
+
+/// Memtables become tables, which are merged in their turn.
+fn for_journals_and_flushes(store: &Store) -> u64 {
+    store.needs.journals.load(Ordering::Relaxed) + 2 * store.db.write_buffer_size()
+}
+
+/// The disk at one moment, in bytes.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Room {
+    free: u64,
+    disk: u64,
+    beside_merges: u64,
+    for_merges: u64,
+}
+
+impl Room {
+    pub(super) fn measure(store: &Store) -> Self {
+        let found = rustix::fs::statvfs(&store.path).ok();
+        let bytes = |blocks: fn(&rustix::fs::StatVfs) -> u64| {
+            // Some file systems do not say how large they are.
+            let found = found.as_ref().filter(|found| found.f_blocks > 0);
+            found.map_or(u64::MAX, |found| blocks(found).saturating_mul(found.f_frsize))
+        };
+        Self {
+            free: bytes(|found| found.f_bavail),
+            disk: bytes(|found| found.f_blocks),
+            beside_merges: for_journals_and_flushes(store) + FOR_LOG,
+            for_merges: store.needs.merges.load(Ordering::Relaxed),
+        }
+    }
+
+    /// Whether less than a quarter of the disk is left for new data. From here on room is worth more than the work of merges.
+    pub(super) const fn is_short(self) -> bool {
+        self.free.saturating_sub(self.beside_merges + self.for_merges) < self.disk / 4
+    }
+
+    /// What a long merge may write. Beyond the reserve it leaves half of the room to new data, unless that is refused already.
+    pub(super) fn for_long_merge(self) -> u64 {
+        match self.free.checked_sub(self.beside_merges).filter(|it| *it >= self.for_merges) {
+            Some(spare) => self.for_merges.max(spare / 2),
+            None => self.for_any_merge(),
+        }
+    }
+
+    const fn for_any_merge(self) -> u64 {
+        self.free.saturating_sub(self.beside_merges / 2)
+    }
+
+    pub(super) fn limits(self, reserved: Reserved) -> Limits {
+        let unwritten = reserved.bytes - reserved.written;
+        Limits {
+            level0_room: self.for_any_merge().saturating_sub(unwritten),
+            deeper_room: self.for_long_merge().saturating_sub(unwritten),
+            largest_level: if self.is_short() { self.disk / 16 } else { u64::MAX },
+        }
     }
 }
 
-/// Bytes that a merge in this keyspace may have to write: all flushed tables with the level that they go to, or a part of a
-/// deeper one.
-fn largest_merge(keyspace: &Keyspace) -> u64 {
-    let version = keyspace.tree.current_version();
-    let mut levels = version.iter_levels().map(|level| level.size());
-    let flushed = levels.next().unwrap_or(0);
-    let (mut below, mut all) = (0, flushed);
-    for size in levels {
-        if below == 0 {
-            below = size;
-        }
-        all += size;
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_merge_gets_the_reserve_and_never_all_that_is_free() {
+        let room = |free| Room { free, disk: 10_000, beside_merges: 400, for_merges: 1_000 };
+        let allowed = [8_400, 2_000, 1_400, 1_399, 100].map(|free| room(free).for_long_merge());
+        assert_eq!(allowed, [4_000, 1_000, 1_000, 1_199, 0]);
+        assert_eq!([3_900, 3_899].map(|free| room(free).is_short()), [false, true]);
+        let limits = room(8_400).limits(Reserved { bytes: 3_000, written: 500 });
+        assert_eq!((limits.level0_room, limits.deeper_room), (5_700, 1_500));
     }
-    (flushed + below).max(DEEPER).min(all)
 }

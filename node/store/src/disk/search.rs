@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -10,11 +11,7 @@ use rustix::io::Errno;
 
 use super::tables;
 use crate::Error;
-use crate::error::{Damage, EngineFailure};
-
-/// How much is read to find out why a worker failed: seconds, in which the process that is about to end
-/// does not answer.
-const MOST_READ: u64 = 4 << 30;
+use crate::error::EngineFailure;
 
 /// The table files that are known to be damaged, and where. Not on disk: a start looks anew. Until then fjall neither changes a table
 /// file nor uses its name again.
@@ -56,27 +53,23 @@ impl Search {
         }
     }
 
-    /// The error of a write or sync. If it was refused because a worker of fjall has failed before, and
-    /// that because a table which it compacts is damaged, it names the table: fjall only says that a
-    /// worker failed.
-    pub(super) fn explain_write(&self, keyspaces: &[Keyspace], failure: fjall::Error) -> Error {
-        let by_worker = matches!(failure, fjall::Error::Poisoned);
-        let damaged = by_worker.then(|| self.damaged_table(keyspaces)).flatten();
-        damaged.unwrap_or_else(|| Error::write(failure))
+    /// The first damaged table in these levels, and where it is damaged. Reads all tables before it.
+    pub(super) fn find_in(
+        &self,
+        keyspace: &Keyspace,
+        levels: RangeInclusive<usize>,
+    ) -> Option<(PathBuf, u64)> {
+        first_in(keyspace, levels, |file| self.check(file).ok()?)
     }
 
-    fn damaged_table(&self, keyspaces: &[Keyspace]) -> Option<Error> {
-        let mut left = MOST_READ;
-        for keyspace in keyspaces {
-            for table in keyspace.tree.current_version().iter_tables() {
-                left = left.checked_sub(table.metadata.file_size)?;
-                let file = table.path.to_path_buf();
-                if let Ok(Some(offset)) = self.check(&file) {
-                    return Some(Error::Damage { file, offset, problem: Damage::Checksum });
-                }
-            }
-        }
-        None
+    /// The same of the tables that are known to be damaged.
+    pub(super) fn known_in(
+        &self,
+        keyspace: &Keyspace,
+        levels: RangeInclusive<usize>,
+    ) -> Option<(PathBuf, u64)> {
+        let known = |file: &Path| self.damaged().get(file).copied();
+        self.has_found().then(|| first_in(keyspace, levels, known))?
     }
 
     /// Where a file is damaged. Reads all of it, unless that is known. The caller holds a version that has the file.
@@ -109,6 +102,17 @@ impl Search {
     fn damaged(&self) -> MutexGuard<'_, BTreeMap<PathBuf, u64>> {
         self.damaged.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn first_in(
+    keyspace: &Keyspace,
+    levels: RangeInclusive<usize>,
+    damage: impl Fn(&Path) -> Option<u64>,
+) -> Option<(PathBuf, u64)> {
+    let version = keyspace.tree.current_version();
+    let runs = levels.filter_map(|at| version.level(at)).flat_map(|level| level.iter());
+    let mut tables = runs.flat_map(|run| run.iter());
+    tables.find_map(|table| damage(&table.path).map(|offset| (table.path.to_path_buf(), offset)))
 }
 
 /// Whether a failure says something about the file, and not about the process, such as that it has too many files open.

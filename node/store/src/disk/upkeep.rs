@@ -1,62 +1,47 @@
-//! The thread that sets the [pace](super::pace) of compactions, and frees [deleted](super::deleted) files and flushed
+//! The thread that wakes merges and sets their [pace](super::pace), and frees [deleted](super::deleted) files and flushed
 //! [memtables](super::memtables).
 
-use std::io;
-use std::sync::Arc;
-use std::sync::mpsc::{self, RecvTimeoutError, Sender};
-use std::thread::{self, JoinHandle};
+use std::thread;
 use std::time::Duration;
 
-use fjall::{AbstractTree as _, Database, Keyspace};
+use fjall::AbstractTree as _;
 
 use super::deleted::Deleted;
 use super::memtables::Memtables;
-use super::pace::Pace;
+use super::{Store, reclaim};
+use crate::Result;
 
 /// How often it looks at the store.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// Into how many parts it cuts that time while it has files to free. After each it takes a step.
 const STEPS: u32 = 50;
+/// Merges are woken at least after so many looks: one may wait for room on the disk.
+const LOOKS_TO_WAKE: u64 = 20;
 
-/// The thread. Ends with its store.
-pub(super) struct Upkeep {
-    end: Option<Sender<()>>,
-    thread: Option<JoinHandle<()>>,
-}
-
-impl Upkeep {
-    pub(super) fn start(
-        (db, keyspaces): (Database, Arc<[Keyspace]>),
-        pace: Arc<Pace>,
-        mut deleted: Deleted,
-    ) -> io::Result<Self> {
-        let (end, ends) = mpsc::channel();
-        let goes_on = move |pause| ends.recv_timeout(pause) == Err(RecvTimeoutError::Timeout);
-        let run = move || {
-            let (mut written, mut steps_left) = (db.seqno(), STEPS);
-            let mut memtables = Memtables::default();
-            while goes_on(LOOK_EVERY / STEPS * steps_left) {
-                let before = std::mem::replace(&mut written, db.seqno());
-                let runs = keyspaces.iter().map(|keyspace| keyspace.tree.l0_run_count()).max();
-                pace.set(runs.filter(|_| written != before));
-                deleted.look(&keyspaces);
-                memtables.look(&keyspaces);
-                steps_left = STEPS;
-                while steps_left > 0 && deleted.step() && goes_on(LOOK_EVERY / STEPS) {
-                    steps_left -= 1;
-                }
-            }
-            // The end of the store waits for compactions.
-            pace.set(None);
-        };
-        let thread = thread::Builder::new().name("store-upkeep".to_owned()).spawn(run)?;
-        Ok(Self { end: Some(end), thread: Some(thread) })
+/// Runs until the store is closed.
+pub(super) fn run(store: &Store, mut deleted: Deleted) -> Result<()> {
+    let (mut seqno, mut memtables) = (store.db.seqno(), Memtables::default());
+    for look in (0..).take_while(|_| store.is_open()) {
+        // Flushes and merges take sequence numbers, too.
+        let has_changed = std::mem::replace(&mut seqno, store.db.seqno()) != seqno;
+        let runs = store.keyspaces.iter().map(|keyspace| keyspace.tree.l0_run_count()).max();
+        store.pace.set(runs.filter(|_| has_changed));
+        let has_new_files = deleted.look(&store.keyspaces);
+        if has_new_files || look % LOOKS_TO_WAKE == 0 {
+            store.merges.wake();
+        }
+        memtables.look(&store.keyspaces);
+        // While writes wait for memory, no commit does this.
+        store.relieve_memory()?;
+        reclaim::bury(store)?;
+        let mut steps_left = STEPS;
+        while steps_left > 0 && deleted.step() && store.is_open() {
+            thread::park_timeout(LOOK_EVERY / STEPS);
+            steps_left -= 1;
+        }
+        if store.is_open() {
+            thread::park_timeout(LOOK_EVERY / STEPS * steps_left);
+        }
     }
-}
-
-impl Drop for Upkeep {
-    fn drop(&mut self) {
-        self.end = None;
-        self.thread.take().map(JoinHandle::join);
-    }
+    Ok(())
 }

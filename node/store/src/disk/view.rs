@@ -7,22 +7,26 @@ use bytes::Bytes;
 use fjall::{Keyspace, KvPair, Readable, Snapshot};
 use stator_model::TabletId;
 
+use super::Store;
+use super::gaps::Known;
+use super::gaps::reader::{Reader, Source};
+use super::gaps::span::Span;
 use super::search::Search;
 use crate::batch::full_key;
-use crate::engine::{check_tablet, full_bounds, is_empty_range, prefix_end};
+use crate::engine::{check_tablet, full_bounds, prefix_end};
 use crate::{Entries, Error, ReadView, Result, Value};
 
 /// A gated snapshot of every keyspace.
 pub(super) struct View {
     snapshot: Snapshot,
-    keyspaces: Arc<[Keyspace]>,
-    search: Arc<Search>,
+    known: Known,
+    store: Arc<Store>,
 }
 
 impl View {
-    /// A view through a snapshot that was taken inside the gate.
-    pub(super) fn new(snapshot: Snapshot, keyspaces: Arc<[Keyspace]>, search: Arc<Search>) -> Self {
-        Self { snapshot, keyspaces, search }
+    /// A view through a snapshot and its gaps, which were taken together inside the gate.
+    pub(super) const fn new(snapshot: Snapshot, known: Known, store: Arc<Store>) -> Self {
+        Self { snapshot, known, store }
     }
 
     /// The first prefix from `from` on under which there is a key.
@@ -47,13 +51,13 @@ impl View {
         let first = self.snapshot.range(keyspace, (start, end)).next();
         let first = first.map(fjall::Guard::key).transpose().map_err(|failure| {
             let start = bound(&start).unwrap_or_default();
-            self.search.explain(keyspace, start, bound(&end), failure)
+            self.store.search.explain(keyspace, start, bound(&end), failure)
         })?;
         Ok(first.and_then(|key| key.first_chunk().copied()).map(u64::from_be_bytes))
     }
 
     fn keyspace(&self, tablet: TabletId) -> Result<&Keyspace> {
-        self.keyspaces.get(usize::from(tablet.keyspace)).ok_or(Error::NoSuchTablet { tablet })
+        self.store.keyspaces.get(usize::from(tablet.keyspace)).ok_or(Error::NoSuchTablet { tablet })
     }
 }
 
@@ -63,18 +67,19 @@ impl ReadView for View {
         let (keyspace, key) = (self.keyspace(tablet)?, full_key(tablet, key));
         match self.snapshot.get(keyspace, &key) {
             Ok(found) => Ok(found.map(Value::from_slice)),
-            Err(failure) => Err(self.search.explain(keyspace, &key, Some(&key), failure)),
+            Err(failure) => Err(self.store.search.explain(keyspace, &key, Some(&key), failure)),
         }
     }
 
     fn scan(&self, tablet: TabletId, start: Bound<&[u8]>, end: Bound<&[u8]>) -> Entries<'_> {
-        let bounds = full_bounds(tablet, start, end);
         match check_tablet(tablet).and_then(|()| self.keyspace(tablet)) {
             Err(error) => Box::new(std::iter::once(Err(error))),
-            Ok(_) if is_empty_range(&bounds.0, &bounds.1) => Box::new(std::iter::empty()),
             Ok(keyspace) => {
-                let pairs = self.snapshot.range(keyspace, bounds).map(fjall::Guard::into_inner);
-                entries(pairs, tablet, keyspace, &self.search)
+                let Self { snapshot, known, store } = self;
+                let (gaps, id) = (&store.gaps, tablet.keyspace);
+                let source = Source { snapshot, known, gaps, id, keyspace };
+                let pairs = Reader::new(source, Span::between(full_bounds(tablet, start, end)));
+                entries(pairs, tablet, keyspace, &store.search)
             }
         }
     }

@@ -1,5 +1,4 @@
 use std::io::{Cursor, Write as _};
-use std::num::NonZeroUsize;
 use std::sync::OnceLock;
 
 use stator_model::TabletId;
@@ -18,8 +17,7 @@ fn written_by_fjall() -> Vec<u8> {
 
 fn write_with_fjall() -> Vec<u8> {
     let dir = TempDir::new().unwrap();
-    let options = Options { workers: NonZeroUsize::MIN, ..Options::default() };
-    let engine = FjallEngine::open(dir.path(), options).unwrap();
+    let engine = FjallEngine::open(dir.path(), Options::default()).unwrap();
     for value in 1u8..=3 {
         let mut batch = Batch::new();
         batch.put(TABLET, b"key", vec![value; 40]);

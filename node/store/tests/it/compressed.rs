@@ -11,7 +11,7 @@ use stator_store::compressed::{CompressedEngine, Sizes};
 use stator_store::item::{self, ItemHeader};
 use stator_store::{Batch, Conversion, Engine, Error, MemoryEngine, Options, keys};
 
-use crate::support::{cases, contents, put, store, tablet};
+use crate::support::{cases, contents, eventually, put, store, tablet};
 
 const ITEMS: u32 = 1200;
 const SIZES: Sizes = Sizes::with_cache(8 << 20);
@@ -46,7 +46,7 @@ fn all(engine: &dyn Engine) -> BTreeMap<Vec<u8>, Vec<u8>> {
 }
 
 fn step(engine: &dyn Engine, class: TableClass) -> Conversion {
-    engine.convert(tablet(1, 1), class, &|| true, u64::MAX).unwrap()
+    engine.convert(tablet(1, 1), class, &|| true).unwrap()
 }
 
 fn finish(engine: &dyn Engine, class: TableClass) {
@@ -130,7 +130,7 @@ fn a_conversion_never_writes_over_a_newer_value() {
 fn a_tablet_that_has_ended_is_not_written() {
     let disk = MemoryEngine::new();
     let model = fill(&disk, ITEMS, &mut Rng::with_seed(1));
-    open(&disk).convert(tablet(1, 1), InfrequentAccess, &|| false, 0).unwrap();
+    open(&disk).convert(tablet(1, 1), InfrequentAccess, &|| false).unwrap();
     assert!(all(&disk) == model);
 }
 
@@ -140,6 +140,7 @@ fn the_space_of_the_plain_values_comes_back() {
     let engine = CompressedEngine::new(Arc::new(disk), SIZES);
     let model = fill(&engine, 40_000, &mut Rng::with_seed(1));
     finish(&engine, InfrequentAccess);
+    assert!(eventually(|| !engine.keyspace_usage()[1].is_compacting));
     let bytes: u64 = engine.table_files().iter().map(|file| file.bytes).sum();
     assert!((1..8_000_000).contains(&bytes), "{bytes}");
     assert!(all(&engine) == model);
@@ -204,7 +205,7 @@ fn a_conversion_replaces_nothing_that_the_stored_dictionary_would_not_give_back(
     (0..2).for_each(|_| _ = step(&engine, InfrequentAccess));
     spoil_dictionary(&disk);
     let before = all(&disk);
-    let stepped = engine.convert(tablet(1, 1), InfrequentAccess, &|| true, 0);
+    let stepped = engine.convert(tablet(1, 1), InfrequentAccess, &|| true);
     assert!(matches!(stepped, Err(Error::Undecodable { .. })), "{stepped:?}");
     assert!(all(&disk) == before && before[&key(ITEMS - 1)] == model[&key(ITEMS - 1)]);
 }

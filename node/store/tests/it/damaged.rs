@@ -3,10 +3,10 @@
 use std::fs;
 
 use stator_model::TabletId;
-use stator_store::{Engine, FjallEngine, Options, TableFile};
+use stator_store::{Engine, FjallEngine, Obstacle, Options, TableFile, Urgency};
 use tempfile::TempDir;
 
-use crate::support::{contents, put, store, tablet};
+use crate::support::{compact, contents, put, store, tablet};
 
 /// A store with one file that holds these tablets, one bit of which is flipped.
 fn damaged_store(tablets: &[TabletId]) -> (TempDir, FjallEngine, TableFile) {
@@ -56,4 +56,18 @@ fn a_read_finds_damage_in_a_file_that_was_sound_before() {
     assert!(engine.get(tablet(3, 1), &[0]).is_err());
     assert_eq!(engine.damaged_files(), [file]);
     assert!(engine.get(tablet(3, 1), &[199]).unwrap().is_some());
+}
+
+#[test]
+fn a_merge_that_reads_damage_names_the_file_and_writes_go_on() {
+    let (_dir, engine, file) = damaged_store(&[tablet(3, 1)]);
+    compact(&engine, 3, Urgency::Always);
+    assert_eq!(engine.keyspace_usage()[3].obstacle, Some(Obstacle::Damage(file.path.clone())));
+    assert_eq!(engine.damaged_files(), [file]);
+    // More flushes than level 0 takes without a merge.
+    for round in 0..20 {
+        (0..2).for_each(|key| put(&engine, tablet(3, 2), &[key], &[round]));
+        engine.drop_with_flush(&[tablet(3, 1_000)]).unwrap();
+    }
+    assert_eq!(engine.get(tablet(3, 2), &[0]).unwrap().as_deref(), Some(&[19][..]));
 }

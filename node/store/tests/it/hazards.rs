@@ -2,7 +2,6 @@
 //! fails when a new version no longer has it: then what is built around it may go.
 
 use std::fs;
-use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
@@ -214,8 +213,7 @@ fn a_store_with_many_sealed_memtables_opens_and_writes_with_one_worker() {
     put(&engine, tablet(0, 1), &[4], b"value");
     engine.persist().unwrap();
     let survivor = image(dir.path());
-    let one_worker = Options { workers: NonZeroUsize::MIN, ..Options::default() };
-    let engine = FjallEngine::open(survivor.path(), one_worker).unwrap();
+    let engine = FjallEngine::open(survivor.path(), Options::default()).unwrap();
     for keyspace in 0..2 {
         put(&engine, tablet(keyspace, 1), b"key", b"value");
     }
@@ -228,14 +226,8 @@ fn a_store_with_many_sealed_memtables_opens_and_writes_with_one_worker() {
 fn memtables_of_all_keyspaces_have_one_bound() {
     let (dir, engine) = tiny_store();
     drop(engine);
-    // The keyspaces' shares stay those that the store was made with; the bound is the one given now.
     let bound = 24 << 10;
-    let options = Options {
-        write_buffer: bound,
-        workers: NonZeroUsize::MIN,
-        cache: MIB,
-        ..Options::default()
-    };
+    let options = Options { write_buffer: bound, cache: MIB, ..Options::default() };
     let engine = FjallEngine::open(dir.path(), options).unwrap();
     let mut persister = engine.persister();
     let mut waited = false;

@@ -3,6 +3,8 @@
 
 // clippy allows unwrap and indexing in tests, and takes helpers for tests only below `cfg(test)`.
 #[cfg(test)]
+mod aging;
+#[cfg(test)]
 mod compressed;
 #[cfg(test)]
 mod damaged;

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 
 use stator_model::TabletId;
 use stator_store::error::Damage;
-use stator_store::{Batch, Engine, Error, FjallEngine};
+use stator_store::{Batch, Engine, Error, FjallEngine, Options};
 use tempfile::TempDir;
 
-use crate::support::{contents, image, put, tablet, tiny, tiny_store, used};
+use crate::support::{contents, image, put, store, tablet, tiny, tiny_store, used};
 
 const HERE: TabletId = TabletId { keyspace: 5, prefix: 1 << 32 };
 
@@ -303,10 +303,18 @@ fn a_table_that_is_missing_or_does_not_end_is_refused_by_its_name() {
     }
 }
 
-/// A compaction that reads it ends all writes, and fjall does not say why.
+/// Level 0 cannot be merged, so writes would wait for ever.
 #[test]
-fn a_damaged_table_that_a_compaction_reads_is_named_when_writes_end() {
-    let (dir, table) = with_a_table();
+fn a_damaged_table_in_level_0_is_named_when_writes_end() {
+    let (dir, engine) = store(Options::default());
+    // The second table overlaps the first, and so stays in level 0.
+    for _ in 0..2 {
+        (0u8..100).for_each(|number| put(&engine, HERE, &[number], &[number; 200]));
+        engine.drop_with_flush(&[tablet(5, 2)]).unwrap();
+    }
+    let large = engine.table_files().into_iter().filter(|file| file.bytes > 10_000);
+    let table = large.max_by_key(|file| file.id).unwrap().path;
+    drop(engine);
     change(table.clone(), |bytes| bytes[2_000] ^= 1);
     let engine = FjallEngine::open(dir.path(), tiny()).unwrap();
     // As the server does: without a worker to make room a commit that finds none would wait for ever.
@@ -319,7 +327,7 @@ fn a_damaged_table_that_a_compaction_reads_is_named_when_writes_end() {
         engine.commit(batch)?;
         engine.persist()
     };
-    let error = (0..100_000).find_map(|number| write(number).err()).expect("a compaction fails");
+    let error = (0..100_000).find_map(|number| write(number).err()).expect("writes end");
     let Error::Damage { file, offset, .. } = &error else { panic!("{error:?}") };
     assert_eq!(file, &table);
     assert!(*offset <= 2_000);

@@ -8,10 +8,12 @@ use std::time::Duration;
 
 use rustix::process::{Signal, getpid, kill_process};
 use stator_model::TabletId;
-use stator_store::{Batch, Engine, FjallEngine, Options};
+use stator_store::{Batch, Engine, FjallEngine, Options, Urgency};
 use tempfile::TempDir;
 
-use crate::support::{cases, contents, files, image, put, store, tablet, tiny, tiny_store};
+use crate::support::{
+    cases, compact, contents, eventually, files, image, put, store, tablet, tiny, tiny_store,
+};
 
 const KIB: u64 = 1 << 10;
 const MIB: u64 = 1 << 20;
@@ -275,20 +277,20 @@ fn delete_from(engine: &FjallEngine, tablets: &[TabletId], first: u32) {
 }
 
 #[test]
-fn deleted_keys_make_room_without_new_data_if_the_rest_fits_and_no_read_needs_them() {
+fn deleted_keys_make_room_without_new_data_if_that_pays_and_no_read_needs_them() {
     let (dir, engine, both) = two_mixed_tablets();
-    let files = || on_disk(dir.path());
-    let after_making_room = |spare| engine.make_room(spare).map(|()| files()).unwrap();
-    let before = files();
+    let before = engine.table_files();
     delete_from(&engine, &both, 18_000);
-    assert_eq!(after_making_room(u64::MAX), before, "too little would come back");
+    compact(&engine, 2, Urgency::IfWorthwhile);
+    assert_eq!(engine.table_files(), before, "too little would come back");
+
     let view = engine.snapshot().unwrap();
     delete_from(&engine, &both, 5_000);
-    assert_eq!(after_making_room(16 * MIB), before, "a read needs them");
+    engine.compact(2, Urgency::IfWorthwhile);
+    assert!(eventually(|| engine.keyspace_usage()[2].bytes().dead > 25 * MIB));
+    assert_eq!(engine.table_files(), before, "a read needs them");
     drop(view);
-    assert_eq!(after_making_room(8 * MIB), before, "the rest does not fit");
-    let after = after_making_room(16 * MIB);
-    assert!(after < 11 * MIB, "{after} of {before} bytes are left");
+    assert!(eventually(|| on_disk(dir.path()) < 11 * MIB), "{} bytes", on_disk(dir.path()));
 
     both.iter().for_each(|&tablet| check_filled(&engine, tablet, 5_000));
     drop(engine);
@@ -296,14 +298,10 @@ fn deleted_keys_make_room_without_new_data_if_the_rest_fits_and_no_read_needs_th
     both.iter().for_each(|&tablet| check_filled(&engine, tablet, 5_000));
 }
 
-/// Makes room until only 5,000 items of [`two_mixed_tablets`] take any. A compaction may be in the way at first.
+/// Has only 5,000 items of [`two_mixed_tablets`] take any room.
 fn make_room(engine: &FjallEngine) {
-    let has_room = |_| {
-        thread::park_timeout(Duration::from_millis(10));
-        engine.make_room(u64::MAX).unwrap();
-        tables(engine) < 11 * MIB
-    };
-    assert!((0..1_000).any(has_room), "{} bytes are left", tables(engine));
+    compact(engine, 2, Urgency::IfWorthwhile);
+    assert!(tables(engine) < 11 * MIB, "{} bytes are left", tables(engine));
 }
 
 /// Makes room in this store, and kills this process once it has seen files come or go so many times.

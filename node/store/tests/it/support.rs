@@ -2,13 +2,14 @@
 
 use std::fs;
 use std::io::{self, Write as _};
-use std::num::NonZeroUsize;
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
+use std::thread;
+use std::time::Duration;
 
 use stator_model::TabletId;
-use stator_store::{Batch, Engine, FjallEngine, Options, ReadView};
+use stator_store::{Batch, Engine, FjallEngine, Options, ReadView, Urgency};
 use tempfile::TempDir;
 
 /// How many cases to run: `base` times `STATOR_CASES`, the multiplier of all tests.
@@ -22,12 +23,12 @@ pub(crate) fn tablet(keyspace: u8, counter: u32) -> TabletId {
     TabletId { keyspace, prefix: (1 << 32) | u64::from(counter) }
 }
 
-/// Memtables so small that a few kilobytes are flushed, and one worker.
+/// Memtables so small that a few kilobytes are flushed. Each empty range that is read twice becomes a gap.
 pub(crate) fn tiny() -> Options {
     Options {
         write_buffer: 64 << 10,
         cache: 1 << 20,
-        workers: NonZeroUsize::MIN,
+        slow_step: Duration::ZERO,
         ..Options::default()
     }
 }
@@ -52,6 +53,21 @@ pub(crate) fn put(engine: &dyn Engine, tablet: TabletId, key: &[u8], value: &[u8
     let mut batch = Batch::new();
     batch.put(tablet, key, value);
     engine.commit(batch).unwrap();
+}
+
+/// Whether the condition holds within two minutes.
+pub(crate) fn eventually(mut condition: impl FnMut() -> bool) -> bool {
+    (0..12_000).any(|_| {
+        let holds = condition();
+        thread::park_timeout(Duration::from_millis(if holds { 0 } else { 10 }));
+        holds
+    })
+}
+
+/// Asks for a full compaction, and waits until it has ended or was declined.
+pub(crate) fn compact(engine: &dyn Engine, keyspace: u8, urgency: Urgency) {
+    engine.compact(keyspace, urgency);
+    assert!(eventually(|| !engine.keyspace_usage()[usize::from(keyspace)].is_compacting));
 }
 
 /// Everything in a tablet.

@@ -2,11 +2,12 @@
 
 use std::collections::VecDeque;
 use std::path::Path;
+use std::sync::LazyLock;
 
-use stator_store::{Batch, Engine, FjallEngine, MemoryEngine, Options};
+use stator_store::{Batch, Engine, FjallEngine, MemoryEngine, Options, Urgency};
 use tempfile::TempDir;
 
-use crate::support::{cases, contents, image, put, store, tablet, tiny, tiny_store};
+use crate::support::{cases, compact, contents, image, put, store, tablet, tiny, tiny_store};
 
 /// SplitMix64.
 struct Random(u64);
@@ -23,7 +24,12 @@ impl Random {
     }
 
     fn value(&mut self, bytes: usize) -> Vec<u8> {
-        std::iter::repeat_with(|| self.next().to_le_bytes()).take(bytes / 8).flatten().collect()
+        // No block of a table has the same bytes twice, so none compresses.
+        static POOL: LazyLock<Vec<u8>> = LazyLock::new(|| {
+            let mut random = Random(0);
+            (0..1 << 17).flat_map(|_| random.next().to_le_bytes()).collect()
+        });
+        POOL[self.below(1_000_000) as usize..][..bytes].to_vec()
     }
 }
 
@@ -89,13 +95,12 @@ impl Log {
     }
 }
 
-/// A log of 60 MB, all of it in tables.
+/// A log of 200 MB, all of it in tables. These have up to 64 MB.
 fn flushed() -> (TempDir, FjallEngine, Log) {
-    let (dir, engine) = store(Options { write_buffer: 16 << 20, ..Options::default() });
+    let (dir, engine) = store(Options::default());
     let mut log = Log::new(1);
-    log.grow(&engine, 60_000, 1_000);
-    // Flushes what there is.
-    engine.drop_with_flush(&[tablet(2, 99)]).unwrap();
+    log.grow(&engine, 20_000, 10_000);
+    compact(&engine, 2, Urgency::Always);
     (dir, engine, log)
 }
 
@@ -103,9 +108,9 @@ fn flushed() -> (TempDir, FjallEngine, Log) {
 fn the_beginning_of_a_log_gives_its_space_back_at_once() {
     let (_dir, engine, mut log) = flushed();
     let before = engine.usage().unwrap().tables;
-    log.trim(&engine, 50_000);
+    log.trim(&engine, 15_000);
     let freed = before.saturating_sub(engine.usage().unwrap().tables) >> 20;
-    assert!(freed >= 20, "{freed} of 50 MB are free");
+    assert!(freed >= 60, "{freed} of 150 MB are free");
     log.check(&engine);
 }
 
@@ -114,10 +119,10 @@ fn the_beginning_of_a_log_gives_its_space_back_at_once() {
 fn files_of_what_is_deleted_go_though_nothing_else_happens() {
     let (dir, engine, mut log) = flushed();
     let before = table_files(dir.path());
-    log.trim(&engine, 50_000);
+    log.trim(&engine, 15_000);
     log.give_back(&engine);
     let freed = before.saturating_sub(table_files(dir.path())) >> 20;
-    assert!(freed >= 20, "{freed} of 50 MB are free");
+    assert!(freed >= 60, "{freed} of 150 MB are free");
     log.check(&engine);
 }
 

@@ -41,12 +41,12 @@ impl Forecast {
         };
         let used = Gauge::new(
             "stator_server_disk_used_ratio",
-            "The part of the disk that is used or reserved. At 1 the node refuses new data.",
+            "The part of the disk that is used or reserved, without what merges are about to free. At 1 the node refuses new data.",
         )?;
         registry.register(Box::new(used.clone()))?;
         let data = Gauge::new(
             "stator_server_disk_data_ratio",
-            "The data of the node, as a part of the data that its disk can take. Without the reserve, and without files of others.",
+            "The data of the node, as a part of the data that its disk can take. Without the reserve, without what merges are about to free, and without files of others.",
         )?;
         registry.register(Box::new(data.clone()))?;
         Ok(Self {
@@ -67,11 +67,14 @@ impl Forecast {
 
     /// Looks at the disk. If so little is left that streams should make room: one of how many records should go now.
     pub(in crate::node) fn relief(&mut self) -> Option<u64> {
-        let (now, found) = (clock::running(), self.space.left());
+        let (now, found) = (clock::running(), self.space.left_soon());
         let (left, lasts) = match found {
             Some((left, _)) => {
                 self.measured.note(now, left);
-                (Some(left), self.measured.lasts().map(|lasts| lasts.as_secs()))
+                (
+                    self.space.left().map(|(left_now, _)| left_now),
+                    self.measured.lasts().map(|lasts| lasts.as_secs()),
+                )
             }
             None => (None, None),
         };
@@ -80,7 +83,8 @@ impl Forecast {
         self.lasts.set(signed(lasts));
         let (left, all) = found?;
         self.used.set(1.0 - left as f64 / all.max(1) as f64);
-        let data: u64 = self.space.engine.table_files().iter().map(|file| file.bytes).sum();
+        let files: u64 = self.space.engine.table_files().iter().map(|file| file.bytes).sum();
+        let data = files.saturating_sub(self.space.engine.reclaimable());
         self.data.set(data as f64 / (data + left).max(1) as f64);
         let missing = (all / SPARE).checked_sub(left).filter(|missing| *missing > 0)?;
         Some(((all - left) / missing).clamp(MOST, LEAST))

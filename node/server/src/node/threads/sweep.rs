@@ -1,5 +1,5 @@
-//! The thread that drops tablets without a replica, clears what replicas have left in tablets of others, frees what the store has
-//! replaced, and makes room on a full disk.
+//! The thread that drops tablets without a replica, clears what replicas have left in tablets of others, and frees what the store has
+//! replaced.
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -9,7 +9,7 @@ use stator_model::TabletId;
 use stator_replica::Clearing;
 use stator_store::Engine;
 
-use super::{Space, describe, fail_stop};
+use super::{describe, fail_stop};
 use crate::clock;
 use crate::slow::Steps;
 
@@ -17,15 +17,13 @@ use crate::slow::Steps;
 const DROP_EVERY: Duration = Duration::from_secs(1);
 /// How long after a drop the rest of dropped tablets is reclaimed.
 const RECLAIM_AFTER: Duration = Duration::from_secs(60);
-/// How often it is looked again after that, and whether the disk is full.
+/// How often it is looked again after that.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
 /// How often the store frees what it has replaced.
 const FREE_EVERY: Duration = Duration::from_secs(1);
 
 /// The pause between two steps of clearing: they share the store with the writes of clients.
 const CLEAR_EVERY: Duration = Duration::from_millis(10);
-/// After an attempt to make room, the thread waits so many times as long as that took. It may have read much in vain.
-const RESTS: u32 = 9;
 
 /// What the core does not need any more.
 #[derive(Default)]
@@ -45,7 +43,6 @@ impl Unused {
 /// See the module.
 pub(super) struct SweepLoop {
     pub(super) engine: Arc<dyn Engine>,
-    pub(super) space: Arc<Space>,
     pub(super) inbox: Receiver<Unused>,
     pub(super) steps: Steps,
 }
@@ -54,15 +51,11 @@ impl SweepLoop {
     /// Runs until the core has ended.
     pub(super) fn run(self) {
         let (mut left, mut reclaims_at, mut dropped) = (0, Duration::ZERO, Duration::ZERO);
-        let (mut unused, mut makes_room_at) = (Unused::default(), clock::running() + LOOK_EVERY);
-        let mut frees_at = Duration::ZERO;
+        let (mut unused, mut frees_at) = (Unused::default(), Duration::ZERO);
         loop {
             if clock::running() >= frees_at {
                 report("the store could not free replaced files", self.engine.free_replaced());
                 frees_at = clock::running() + FREE_EVERY;
-            }
-            if clock::running() >= makes_room_at {
-                makes_room_at = self.make_room();
             }
             let pause = if unused.parts.is_empty() { FREE_EVERY } else { CLEAR_EVERY };
             let swept = match self.inbox.recv_timeout(pause) {
@@ -94,19 +87,9 @@ impl SweepLoop {
         }
     }
 
-    /// Has the store make room if the disk takes no new data. Returns when to look again.
-    fn make_room(&self) -> Duration {
-        let began = clock::running();
-        if let Some(spare) = self.space.spare_if_low() {
-            report("the store could not make room", self.engine.make_room(spare));
-        }
-        let now = clock::running();
-        now + LOOK_EVERY.max(now.saturating_sub(began) * RESTS)
-    }
-
     /// Takes one step, unless the keyspace is behind: a write to it would hold up all others.
     fn clear(&self, parts: &mut Vec<Clearing>) -> stator_store::Result<()> {
-        // All replicas of such a tablet are about to leave it, and deletions would only lead to a compaction that reads the damage.
+        // All replicas of such a tablet are about to leave it, and its keys may not be readable.
         let damaged = self.engine.damaged_files();
         parts.retain(|part| damaged.iter().all(|file| !file.may_hold(part.tablet())));
         if let Some(part) =

@@ -48,7 +48,7 @@ fn the_newest_number_in_the_tables_of_a_keyspace_is_read_without_fjall() {
         engine.drop_with_flush(&[TabletId { keyspace, prefix: 2 << 32 }]).unwrap();
     }
     let mut found = 0;
-    for keyspace in engine.keyspaces.iter() {
+    for keyspace in engine.store.keyspaces.iter() {
         let expected = keyspace.tree.get_highest_persisted_seqno();
         assert_eq!(flushed(dir.path(), keyspace.id()).unwrap(), expected);
         found += usize::from(expected.is_some());
@@ -61,7 +61,7 @@ fn the_newest_number_in_the_tables_of_a_keyspace_is_read_without_fjall() {
 fn an_older_current_is_refused_while_fjall_still_keeps_its_manifest() {
     let dir = tempfile::tempdir().unwrap();
     let engine = FjallEngine::open(dir.path(), Options::default()).unwrap();
-    let (keyspace, mut batch) = (&engine.keyspaces[3], Batch::new());
+    let (keyspace, mut batch) = (&engine.store.keyspaces[3], Batch::new());
     let (folder, _keeps_the_manifest) = (keyspace.path(), engine.snapshot().unwrap());
     let (older, (replaced, _)) =
         (fs::read(folder.join("current")).unwrap(), manifest(folder).unwrap());

@@ -1,0 +1,191 @@
+//! Ranges that hold no key but are slow to cross, for they hold deletions or old versions. Reads jump over them (ADR 51).
+//!
+//! fjall can neither count nor bound what it skips, so a [read](reader) times its steps. A put may lie between the view of a read and its
+//! note. Hence a gap is first only *watched*: from then on each put cuts it. It is *trusted* once a later view has found it empty and slow,
+//! too. Each view has the trusted gaps of its own moment. Nothing is stored.
+
+pub(super) mod reader;
+pub(super) mod span;
+
+use std::ops::Range;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use self::span::{Direction, Span};
+use super::planted::Defect;
+use crate::KEYSPACES;
+
+/// Of so many watched or trusted gaps in one keyspace, the cheaper half is forgotten.
+const MOST_GAPS: usize = 1_024;
+
+#[derive(Debug)]
+struct Gap {
+    span: Span,
+    /// The time that it takes to cross, about.
+    cost: Duration,
+    /// How many gaps had been watched before it was noted.
+    number: u64,
+}
+
+/// Gaps that do not overlap, in the order of their keys. A copy is cheap.
+#[derive(Clone, Debug, Default)]
+struct SortedGaps(Arc<Vec<Arc<Gap>>>);
+
+impl SortedGaps {
+    fn places(&self, span: &Span) -> Range<usize> {
+        let first = self.0.partition_point(|gap| gap.span.end <= span.start);
+        first..self.0.partition_point(|gap| gap.span.start < span.end).max(first)
+    }
+
+    fn overlapping(&self, span: &Span) -> &[Arc<Gap>] {
+        self.0.get(self.places(span)).unwrap_or_default()
+    }
+
+    fn contains(&self, key: &[u8]) -> bool {
+        let first = self.0.partition_point(|gap| *gap.span.end <= *key);
+        self.0.get(first).is_some_and(|gap| *gap.span.start <= *key)
+    }
+
+    /// Which side of the cut has the cost is not known. Each gets half, so that a gap which is filled again soon goes.
+    fn cut(&mut self, span: &Span, least_cost: Duration) {
+        let sides = |gap: &Arc<Gap>| {
+            let sides =
+                [Direction::Forward, Direction::Backward].map(|it| gap.span.before(span, it));
+            sides.map(|span| Gap { span, cost: gap.cost / 2, number: gap.number })
+        };
+        let left = self.overlapping(span).iter().flat_map(sides);
+        let left = left.filter(|gap| !gap.span.is_empty() && gap.cost >= least_cost).collect();
+        self.replace(self.places(span), left);
+    }
+
+    /// Adds a gap, and joins it with those that it overlaps or touches.
+    fn add(&mut self, mut new: Gap) {
+        let first = self.0.partition_point(|gap| gap.span.end < new.span.start);
+        let places = first..self.0.partition_point(|gap| gap.span.start <= new.span.end);
+        for gap in self.0.get(places.clone()).unwrap_or_default() {
+            new.span.start = new.span.start.min(gap.span.start.clone());
+            new.span.end = new.span.end.max(gap.span.end.clone());
+            new.cost += gap.cost;
+        }
+        self.replace(places, vec![new]);
+    }
+
+    fn replace(&mut self, places: Range<usize>, new: Vec<Gap>) {
+        let gaps = Arc::make_mut(&mut self.0);
+        gaps.splice(places, new.into_iter().map(Arc::new));
+        if gaps.len() > MOST_GAPS {
+            gaps.sort_by_key(|gap| std::cmp::Reverse(gap.cost));
+            gaps.truncate(MOST_GAPS / 2);
+            gaps.sort_by(|one, other| one.span.start.cmp(&other.span.start));
+            // Merges may have removed what made a gap slow, so costs fade.
+            let faded = |gap: &Gap| Gap { span: gap.span.clone(), cost: gap.cost / 2, ..*gap };
+            gaps.iter_mut().for_each(|gap| *gap = Arc::new(faded(gap)));
+        }
+    }
+}
+
+type ByKeyspace = [SortedGaps; KEYSPACES as usize];
+
+/// The gaps as one view has them.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Known {
+    trusted: Arc<ByKeyspace>,
+    /// How many had been watched by then.
+    watches: u64,
+}
+
+impl Known {
+    /// The first trusted gap that a read of this span meets.
+    fn first_gap(&self, keyspace: u8, span: &Span, direction: Direction) -> Option<&Span> {
+        let gaps = self.trusted.get(usize::from(keyspace))?.overlapping(span);
+        let first = if direction == Direction::Forward { gaps.first() } else { gaps.last() };
+        first.map(|gap| &gap.span)
+    }
+}
+
+#[derive(Debug, Default)]
+struct State {
+    known: Known,
+    watched: ByKeyspace,
+}
+
+impl State {
+    fn trusted(&mut self, keyspace: u8) -> Option<&mut SortedGaps> {
+        Arc::make_mut(&mut self.known.trusted).get_mut(usize::from(keyspace))
+    }
+
+    fn cut(&mut self, keyspace: u8, span: &Span, least_cost: Duration) {
+        self.trusted(keyspace).into_iter().for_each(|gaps| gaps.cut(span, least_cost));
+        let watched = self.watched.get_mut(usize::from(keyspace));
+        watched.into_iter().for_each(|gaps| gaps.cut(span, least_cost));
+    }
+}
+
+/// See the module.
+#[derive(Debug)]
+pub(super) struct Gaps {
+    state: Mutex<State>,
+    slow_step: Duration,
+}
+
+impl Gaps {
+    pub(super) fn new(slow_step: Duration) -> Self {
+        Self { state: Mutex::default(), slow_step }
+    }
+
+    /// IMPORTANT: behind the gate, with the snapshot of the view.
+    pub(super) fn known(&self) -> Known {
+        self.lock().known.clone()
+    }
+
+    /// These keys were put. IMPORTANT: behind the gate, after their commit.
+    pub(super) fn put<'a>(&self, keys: impl Iterator<Item = (u8, &'a [u8])>) {
+        let mut state = self.lock();
+        for (keyspace, key) in keys {
+            let has_key = |gaps: &ByKeyspace| {
+                gaps.get(usize::from(keyspace)).is_some_and(|it| it.contains(key))
+            };
+            let is_in_gap = has_key(&state.known.trusted) || has_key(&state.watched);
+            if is_in_gap && !Defect::PutKeepsGap.is_armed() {
+                state.cut(keyspace, &Span::of_key(key), self.slow_step / 4);
+            }
+        }
+    }
+
+    /// Keys may have appeared in this span without a put.
+    pub(super) fn forget(&self, keyspace: u8, span: &Span) {
+        self.lock().cut(keyspace, span, self.slow_step / 4);
+    }
+
+    /// A view has found no key in this span, and that took so long.
+    fn note(&self, view: &Known, keyspace: u8, span: Span, cost: Duration) {
+        let mut state = self.lock();
+        let number = state.known.watches;
+        let Some(watched) = state.watched.get_mut(usize::from(keyspace)) else { return };
+        let overlapping = watched.overlapping(&span);
+        let confirmed: Vec<_> = if Defect::GapTrustedAtOnce.is_armed() {
+            vec![span]
+        } else if overlapping.is_empty() {
+            // Not joined with a neighbour, which would then be as new as this one.
+            watched.replace(watched.places(&span), vec![Gap { span, cost, number }]);
+            state.known.watches += 1;
+            return;
+        } else if overlapping.iter().all(|gap| gap.number < view.watches) {
+            let confirmed = overlapping.iter().map(|gap| gap.span.intersection(&span)).collect();
+            watched.replace(watched.places(&span), Vec::new());
+            confirmed
+        } else {
+            // The watch stays as it is: among many readers, none would ever be later than the last one.
+            return;
+        };
+        let Some(trusted) = state.trusted(keyspace) else { return };
+        confirmed.into_iter().for_each(|span| trusted.add(Gap { span, cost, number }));
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests;
