@@ -292,12 +292,14 @@ impl Core {
         waiting.for_each(|(id, _)| self.to_compare.add(id));
     }
 
-    /// Has groups with damage take a step. This node rebuilds one replica at a time: each lacks entries until its snapshot is sent.
+    /// Has groups take a step in which a replica is damaged or wants to move. This node rebuilds one replica at a time: each lacks entries until its snapshot is sent.
     fn repair(&mut self, now: Duration) {
-        let damaged =
-            self.replicas.groups().filter(|(_, group)| group.has_damage() || group.is_rebuilding());
+        let waiting = self
+            .replicas
+            .groups()
+            .filter(|(_, group)| group.awaits_rebuild() || group.is_rebuilding());
         let (mut due, mut may_begin) = (Vec::new(), true);
-        for (partition, group) in damaged {
+        for (partition, group) in waiting {
             due.push(partition);
             may_begin &= !group.is_rebuilding();
         }

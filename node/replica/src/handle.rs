@@ -47,6 +47,7 @@ pub struct ReplicaHandle {
     damage: AtomicU8,
     /// It leads, and no healthy replica could take over.
     is_last_copy: AtomicBool,
+    wants_move: AtomicBool,
     /// Until when no other node can lead, in microseconds; [`FOR_EVER`] if none ever can.
     lease: AtomicU64,
     /// Up to when all that was acknowledged anywhere is applied here, in microseconds; 0 if that is not known.
@@ -135,6 +136,7 @@ impl ReplicaHandle {
             asleep: AtomicBool::new(false),
             damage: AtomicU8::new(SOUND),
             is_last_copy: AtomicBool::new(false),
+            wants_move: AtomicBool::new(false),
             lease: AtomicU64::new(0),
             complete: AtomicU64::new(0),
             leader: AtomicU64::new(NO_NODE),
@@ -218,6 +220,21 @@ impl ReplicaHandle {
     /// Whether it was.
     pub fn is_damaged(&self) -> bool {
         self.damage.load(Ordering::Acquire) != SOUND
+    }
+
+    /// Has the group rebuild this replica in another keyspace, or no longer. It serves meanwhile, and then has another handle.
+    pub fn set_wants_move(&self, wants_move: bool) {
+        self.wants_move.store(wants_move, Ordering::Release);
+    }
+
+    /// Whether that is [set](Self::set_wants_move).
+    pub fn wants_move(&self) -> bool {
+        self.wants_move.load(Ordering::Acquire)
+    }
+
+    /// Whether it takes a snapshot that its log would not need.
+    pub(crate) fn wants_rebuild(&self) -> bool {
+        self.is_damaged() || self.wants_move()
     }
 
     /// Whether it is damaged, and no other replica can answer in its place.

@@ -201,6 +201,9 @@ pub struct HeartbeatAnswer {
     /// Its tablet is damaged: it asks to be rebuilt, and not to lead.
     #[prost(bool, tag = "9")]
     pub is_damaged: bool,
+    /// Its keyspace is too large: it asks to be rebuilt when the group can well do without it.
+    #[prost(bool, tag = "10")]
+    pub wants_move: bool,
 }
 
 /// A message of Raft that is not a heartbeat.
@@ -507,6 +510,7 @@ mod tests {
                 stamp: 7,
                 sleeps: true,
                 is_damaged: false,
+                wants_move: false,
             }],
             raft: vec![
                 raft(Body::Append(Append {

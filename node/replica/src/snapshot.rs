@@ -379,13 +379,17 @@ impl SnapshotInbox {
         Ok(())
     }
 
-    /// Not in a keyspace with a damaged file, if there is another: the snapshot could start a compaction that reads the damage.
+    /// In the next keyspace that is no larger than the mean, and has no damaged file to block its merges.
     fn mint(&mut self) -> TabletId {
-        let damaged = self.engine.damaged_files();
-        let is_sound =
-            |tablet: &TabletId| damaged.iter().all(|file| file.keyspace != tablet.keyspace);
-        let sound = (0..KEYSPACES).map(|_| self.next_tablet()).find(is_sound);
-        sound.unwrap_or_else(|| self.next_tablet())
+        let (files, damaged) = (self.engine.table_files(), self.engine.damaged_files());
+        let mean = files.iter().map(|file| file.bytes).sum::<u64>() / u64::from(KEYSPACES);
+        let is_fit = |tablet: &TabletId| {
+            let own = files.iter().filter(|file| file.keyspace == tablet.keyspace);
+            own.map(|file| file.bytes).sum::<u64>() <= mean
+                && damaged.iter().all(|file| file.keyspace != tablet.keyspace)
+        };
+        let fit = (0..KEYSPACES).map(|_| self.next_tablet()).find(is_fit);
+        fit.unwrap_or_else(|| self.next_tablet())
     }
 
     fn next_tablet(&mut self) -> TabletId {

@@ -137,7 +137,7 @@ impl Group {
     /// The leader's heartbeat carried this about sleep.
     pub(super) fn follow_to_rest(&mut self, end: u64) {
         self.wake();
-        let is_whole = !self.restoration.is_under_way() && !self.handle.is_damaged();
+        let is_whole = !self.restoration.is_under_way() && !self.handle.wants_rebuild();
         if end != 0 && is_whole && self.has_all(end) {
             self.fall_asleep();
         }

@@ -156,11 +156,11 @@ impl Group {
 
     /// A member has answered a heartbeat. Returns the waiters for what that proves.
     fn answered(&mut self, answer: HeartbeatAnswer) -> Vec<Waiter> {
-        let HeartbeatAnswer { from, term, round, stamp, sleeps, is_damaged, .. } = answer;
+        let HeartbeatAnswer { from, term, round, stamp, sleeps, .. } = answer;
         let leadership = self.leadership.as_mut().filter(|it| it.is_current(&self.raft));
         let Some(leadership) = leadership.filter(|it| it.is_of(term)) else { return Vec::new() };
         leadership.stamps.answered(from, stamp);
-        leadership.repairs.answered(from, is_damaged);
+        leadership.repairs.answered(&answer);
         let (own, members) = (self.replica.get(), self.raft.raft.prs());
         let is_quorum = |others: &mut dyn Iterator<Item = u64>| {
             members.has_quorum(&others.chain(std::iter::once(own)).collect())

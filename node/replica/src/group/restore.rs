@@ -86,10 +86,10 @@ impl Group {
         let shown = |group: &Self| group.raft.snap().map(|it| it.get_metadata().index);
         let before = shown(self);
         // Raft ignores a snapshot if it has a later leader, or as much already and has not asked for one.
-        // IMPORTANT: the log goes with the damaged tablet, so the snapshot must hold every entry that this replica has confirmed.
+        // IMPORTANT: the log goes with the old tablet, so the snapshot must hold every entry that this replica has confirmed.
         let has_all =
             index >= self.raft.raft.raft_log.last_index() || planted!(RebuildLosesEntries);
-        if self.handle.is_damaged() && has_all {
+        if self.handle.wants_rebuild() && has_all {
             self.raft.raft.pending_request_snapshot = index;
         }
         let _ = self.raft.step(message);

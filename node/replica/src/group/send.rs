@@ -40,7 +40,8 @@ impl Group {
             .prs()
             .get(to.get())
             .is_some_and(|it| it.matched >= leadership.applied_a_tick_ago());
-        let is_able = (keeps_up || self.has_applied_entries(to)) && !self.is_known_damaged(to);
+        let is_able =
+            (keeps_up || self.has_applied_entries(to)) && !self.is_known_to_await_rebuild(to);
         leadership.has_served_for(tenure, now)
             && !self.is_handing_over()
             && !self.is_sending()
@@ -53,7 +54,7 @@ impl Group {
         &self,
         round_trip: impl Fn(NodeId) -> Option<Duration>,
     ) -> Option<Duration> {
-        let is_changing = self.is_unaligned() || self.has_damage() || self.is_rebuilding();
+        let is_changing = self.is_unaligned() || self.awaits_rebuild() || self.is_rebuilding();
         if self.partition == PartitionId::CATALOG || !self.may_evaluate() || is_changing {
             return None;
         }
@@ -95,6 +96,7 @@ impl Group {
             stamp: self.freshness.stamp(now),
             sleeps: self.is_asleep(),
             is_damaged: self.handle.is_damaged(),
+            wants_move: self.handle.wants_move(),
         };
         for mut message in messages {
             let Some(node) = self.nodes.of(message.to) else { continue };

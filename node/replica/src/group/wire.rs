@@ -46,6 +46,8 @@ pub(super) struct Own {
     pub(super) sleeps: bool,
     /// Whether its tablet is damaged.
     pub(super) is_damaged: bool,
+    /// Whether it wants to move to another keyspace.
+    pub(super) wants_move: bool,
 }
 
 /// Our form of a message of raft. `beat` is asked for a heartbeat only, `own` goes with an answer to one.
@@ -64,9 +66,20 @@ pub(super) fn outgoing(
             return Outgoing::Heartbeat(beat);
         }
         MessageType::MsgHeartbeatResponse => {
-            let (round, Own { stamp, sleeps, is_damaged }) = (round_of(&message.context), own);
-            let answer =
-                HeartbeatAnswer { group, to, from, term, commit, round, stamp, sleeps, is_damaged };
+            let Own { stamp, sleeps, is_damaged, wants_move } = own;
+            let round = round_of(&message.context);
+            let answer = HeartbeatAnswer {
+                group,
+                to,
+                from,
+                term,
+                commit,
+                round,
+                stamp,
+                sleeps,
+                is_damaged,
+                wants_move,
+            };
             return Outgoing::HeartbeatAnswer(answer);
         }
         MessageType::MsgAppend => Body::Append(append(message)),

@@ -218,6 +218,7 @@ fn any_message() -> impl Strategy<Value = PeerMessage> {
             stamp,
             sleeps,
             is_damaged: stamp % 2 == 1,
+            wants_move: stamp % 3 == 1,
         },
     );
     let ready = prop::collection::vec(0..4_u64, 0..2);
