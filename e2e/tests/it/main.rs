@@ -42,6 +42,7 @@ mod rolling_restart;
 mod sidecar;
 mod splits;
 mod statements;
+mod storage;
 mod streams;
 mod suites;
 mod table_class;

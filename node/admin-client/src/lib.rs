@@ -16,7 +16,7 @@ use stator_admin::api::{
     Contents, DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, DeletedTables, Explain,
     Explanation, HotKeys, Id, KeyChange, Membership, NewAccessKey, NewBackup, Nodes, Partition,
     Partitions, Refused, Regions, ReleaseTable, Replicas, Reset, RestoreArchived, ScaleUnits,
-    Scrub, SlowRequests, Status, Store, Stores, Table, Tables, Tasks,
+    Scrub, SlowRequests, Status, Storage, Store, Stores, Table, Tables, Tasks,
 };
 use stator_model::PartitionId;
 
@@ -95,6 +95,21 @@ impl Client {
     /// How far that is.
     pub async fn scrub(&self) -> Result<Scrub, Error> {
         self.get("/v1/scrub").await
+    }
+
+    /// The live and dead bytes of all nodes.
+    pub async fn storage(&self) -> Result<Storage, Error> {
+        self.get("/v1/storage").await
+    }
+
+    /// Has all nodes compact the keyspaces that hold a table.
+    pub async fn begin_compaction(&self, table: &str) -> Result<Storage, Error> {
+        self.send(Method::POST, &format!("/v1/tables/{table}/compaction"), None::<&()>).await
+    }
+
+    /// How far that is.
+    pub async fn compaction(&self, table: &str) -> Result<Storage, Error> {
+        self.get(&format!("/v1/tables/{table}/compaction")).await
     }
 
     /// All nodes.

@@ -31,6 +31,7 @@ mod region;
 mod scaling;
 mod scrub;
 mod slow;
+mod storage;
 mod table;
 mod task;
 mod throughput;
@@ -68,6 +69,7 @@ pub use region::{
 pub use scaling::{Policy, ScaleUnits, Scaled, Target, Units};
 pub use scrub::{NodeScrub, Scrub, ScrubProgress};
 pub use slow::{SlowRequest, SlowRequests, SlowStep};
+pub use storage::{NodeStorage, Storage, StoreUsage, TableUsage};
 pub use table::{DeclareTable, Fate, Index, Owner, ReleaseTable, Table, TableStatus, Tables};
 pub use task::{NodeTasks, Task, Tasks};
 pub use throughput::Throughput;

@@ -20,6 +20,7 @@ pub mod output;
 mod regions;
 mod scrub;
 pub mod show;
+mod storage;
 pub mod system;
 pub mod tasks;
 mod triggers;
@@ -92,6 +93,11 @@ impl AdminCli {
                 self.show(&all, || tasks::table(&all));
             }
             AdminCommand::Scrub => return self.scrub().await,
+            AdminCommand::Storage => {
+                let all = self.client.storage().await?;
+                self.show(&all, || storage::table(&all));
+            }
+            AdminCommand::Compact { table } => return self.compact(plain(table)?).await,
             AdminCommand::Balance { pause: false, resume: false } => {
                 let (plan, nodes) = (self.client.balance().await?, self.client.nodes().await?);
                 self.show(&plan, || balance::plan(&plan, &nodes.nodes));

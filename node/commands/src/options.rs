@@ -29,6 +29,16 @@ pub enum AdminCommand {
     ///
     /// What is damaged is rebuilt. The exit code is 1 if something could not be checked or decided. Ctrl-C does not stop the scrub.
     Scrub,
+    /// Show the live and dead bytes of each table on each node
+    Storage,
+    /// Free the dead bytes of a table on all nodes now, and wait for that
+    ///
+    /// Nodes do this by themselves where it pays. It rewrites the table, and all that shares its keyspaces. The exit code is 1 if a node could
+    /// not. Ctrl-C does not stop it.
+    Compact {
+        /// The table
+        table: String,
+    },
     /// Show how bytes and load are spread, and what is to move and why
     Balance {
         /// Move nothing for evenness until --resume. Repairs go on

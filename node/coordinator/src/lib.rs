@@ -3,7 +3,7 @@
 //! | layer | modules | may use |
 //! |---|---|---|
 //! | entry points | [`items`], [`tables`], `backups`, [`admin`], [`declared`], [`serve`], [`tasks`] | all below, and each other without a cycle |
-//! | features | [`archive`], [`balance`], [`expiry`], [`hot_keys`], [`indexes`], [`regions`], `repair`, [`scrub`], [`sidecars`], [`splits`], `table_class`, [`transactions`], [`transfer`], [`triggers`], [`upkeep`], `vectors` | the base; `transfer` also the archive |
+//! | features | [`archive`], [`balance`], [`expiry`], [`hot_keys`], [`indexes`], [`regions`], `repair`, [`scrub`], [`sidecars`], [`splits`], `spread`, [`storage`], `table_class`, [`transactions`], [`transfer`], [`triggers`], [`upkeep`], `vectors` | the base; `transfer` also the archive |
 //! | base | `base` | nothing above |
 //!
 //! A test checks that table (ADR 33).
@@ -31,6 +31,8 @@ pub mod scrub;
 pub mod serve;
 pub mod sidecars;
 pub mod splits;
+mod spread;
+pub mod storage;
 mod table_class;
 pub mod tables;
 pub mod tasks;

@@ -13,7 +13,7 @@ pub use self::report::{answer, of_cluster, of_node};
 use crate::base::status::{Running, Status};
 use crate::{
     Environment, Task, Thread, archive, balance, expiry, indexes, regions, repair, scrub, sidecars,
-    splits, table_class, transactions, transfer, triggers, upkeep, vectors,
+    splits, spread, table_class, transactions, transfer, triggers, upkeep, vectors,
 };
 
 /// The tasks that a thread of this node is to run now, in an order that depends on the view alone.
@@ -29,6 +29,7 @@ pub fn wanted(view: &Published, thread: Thread) -> Vec<Task> {
                 Vec::from_iter(balance::task(view)),
                 Vec::from_iter(table_class::task(view)),
                 Vec::from_iter(vectors::task(view)),
+                Vec::from_iter(spread::task(view)),
             ]
             .concat()
         }
@@ -69,6 +70,7 @@ async fn run(env: &impl Environment, task: Task) {
         Task::Trigger(partition, since) => _ = Box::pin(triggers::run(env, partition, since)).await,
         Task::TableClass => Box::pin(table_class::run(env)).await,
         Task::Vectors => Box::pin(vectors::run(env)).await,
+        Task::Spread => Box::pin(spread::run(env)).await,
         Task::Repair => Box::pin(repair::run(env)).await,
         Task::Scrub => Box::pin(scrub::run(env)).await,
         Task::Balance => Box::pin(balance::run(env)).await,

@@ -29,6 +29,7 @@ use std::fmt;
 use std::fs::File;
 use std::io::{self, Read};
 use std::net::SocketAddr;
+use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 
 use serde::de::{Unexpected, Visitor};
@@ -120,6 +121,9 @@ pub struct Config {
     /// How much memory the store takes.
     #[serde(default)]
     pub memory: Memory,
+    /// Mebibytes above which replicas leave a keyspace of the store, unless an eighth of the disk is less. Default: 16384.
+    #[serde(default = "keyspace_mib")]
+    pub keyspace_mib: NonZeroU32,
     /// For how long a node serves after SIGTERM while `/readyz` fails, so that load balancers can notice. Default: 5.
     #[serde(default = "shutdown_delay_seconds")]
     pub shutdown_delay_seconds: u16,
@@ -301,6 +305,10 @@ fn default_account() -> String {
 
 fn region() -> String {
     "us-east-1".to_owned()
+}
+
+pub(crate) const fn keyspace_mib() -> NonZeroU32 {
+    NonZeroU32::new(16 << 10).expect("it is not 0")
 }
 
 pub(crate) fn max_staleness_millis() -> u32 {

@@ -93,6 +93,7 @@ const SETTINGS: Settings = Settings {
     regions: RegionSettings::SERVER,
     transfer: TransferSettings::SERVER,
     partition_bytes: PARTITION_BYTES,
+    keyspace_bytes: (crate::config::keyspace_mib().get() as u64) << 20,
     balance_floors: Floors::SERVER,
     shortest_export: SHORTEST_PERIOD,
     default_insights: None,

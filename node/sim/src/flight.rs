@@ -140,6 +140,7 @@ async fn serve(here: Arc<Surroundings>, from: NodeId, question: Rpc, bytes: Byte
         Rpc::Regions => regions::answer_node(here, from, bytes).await,
         Rpc::Transactions => transactions::answer(here, &bytes).await,
         Rpc::Tasks => tasks::answer(here),
+        Rpc::Storage => stator_coordinator::storage::answer(here, &bytes),
         Rpc::HotKeys => stator_coordinator::hot_keys::answer(here, &bytes),
         Rpc::ReadIndexes => stator_coordinator::follower_reads::answer(here, &bytes),
         Rpc::Scrub => scrub::answer(here, &bytes).await,
@@ -236,6 +237,7 @@ impl Pace {
             | Listed::MergePacks
             | Listed::ExpireJobs
             | Listed::TableClass
+            | Listed::Spread
             | Listed::Vectors => Self::Endless,
             Listed::WatchSplits
             | Listed::Expiry

@@ -38,6 +38,7 @@ const SETTINGS: Settings = Settings {
     regions: RegionSettings::SERVER,
     transfer: TransferSettings::SERVER,
     partition_bytes: PARTITION_BYTES,
+    keyspace_bytes: u64::MAX,
     balance_floors: Floors::SERVER,
 };
 

@@ -198,6 +198,8 @@ pub enum Rpc {
     HotKeys,
     /// What the sender must have applied to answer consistent reads.
     ReadIndexes,
+    /// For the live and dead bytes of its store, or to compact a table.
+    Storage,
 }
 
 /// There is no answer.

@@ -39,6 +39,8 @@ pub struct Settings {
     pub transfer: TransferSettings,
     /// The size above which a partition is split, unless its table names another.
     pub partition_bytes: u64,
+    /// The size above which replicas leave a keyspace, unless an eighth of the disk is less.
+    pub keyspace_bytes: u64,
     /// Bytes of memory for the replicas of vector indexes.
     pub vector_bytes: u64,
     /// Which differences between nodes are worth a move.

@@ -62,6 +62,8 @@ pub enum Task {
     TableClass,
     /// Keeps the replicas of vector indexes in memory.
     Vectors,
+    /// Moves replicas out of a keyspace that is too large.
+    Spread,
 }
 
 /// Where a task runs on a server.
@@ -130,6 +132,7 @@ impl Task {
             | Self::Repair
             | Self::Scrub
             | Self::Vectors
+            | Self::Spread
             | Self::TableClass
             | Self::Tombstones => String::new(),
         }

@@ -9,7 +9,7 @@ use stator_model::{NodeId, UnixMillis};
 
 use crate::archive::Archives;
 use crate::base::status::{Running, Status};
-use crate::{Environment, Rpc, Shared, Task};
+use crate::{Environment, Rpc, Shared, Task, storage};
 
 /// Tasks of one node in an answer, at most.
 const LISTED: usize = 1_000;
@@ -63,6 +63,8 @@ pub async fn of_cluster(env: &impl Environment) -> Tasks {
 /// Answers another node: the first tasks of this one, and whether there are more.
 pub fn answer(env: &impl Environment) -> Bytes {
     let mut tasks = env.view(|view| of_node(env.shared(), &view.catalog, env.wall()));
+    tasks.extend(storage::merges(env));
+    tasks.sort_by_key(|task| task.failures == 0);
     let more = tasks.len() > LISTED;
     tasks.truncate(LISTED);
     serde_json::to_vec(&(tasks, more)).unwrap_or_default().into()

@@ -17,7 +17,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stator_admin::api::{Failure, Id, Reason, Refused, Reset};
 use stator_coordinator::admin::{Order, operate};
-use stator_coordinator::{balance, hot_keys, scrub};
+use stator_coordinator::{balance, hot_keys, scrub, storage};
 use stator_model::PartitionId;
 
 use super::Health;
@@ -59,9 +59,11 @@ pub(super) fn router(
         .route("/v1/tasks", get(tasks))
         .route("/v1/balance", get(balance_plan))
         .route("/v1/scrub", get(scrub_progress).post(begin_scrub))
+        .route("/v1/storage", get(storage_usage))
         .route("/v1/partitions", get(partitions))
         .route("/v1/tables", get(tables))
         .route("/v1/tables/{name}", get(table).put(declare))
+        .route("/v1/tables/{name}/compaction", get(compaction).post(begin_compaction))
         .route("/v1/tables/{name}/hot-keys", get(hottest_keys))
         .route("/v1/tables/{name}/mark-checked", post(mark_checked))
         .route("/v1/tables/{name}/release", post(release))
@@ -99,6 +101,25 @@ async fn scrub_progress(State(link): State<NodeLink>) -> Response {
 async fn begin_scrub(State(link): State<NodeLink>, request: Request) -> Response {
     answer(match refuse_pages(&request).and_then(|()| node(&link)) {
         Ok(node) => scrub::begin(&*node).await,
+        Err(failure) => Err(failure),
+    })
+}
+
+async fn storage_usage(State(link): State<NodeLink>) -> Response {
+    answer(async { storage::usage(&*node(&link)?, None).await }.await)
+}
+
+async fn compaction(State(link): State<NodeLink>, Path(name): Path<String>) -> Response {
+    answer(async { storage::usage(&*node(&link)?, Some(name)).await }.await)
+}
+
+async fn begin_compaction(
+    State(link): State<NodeLink>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Response {
+    answer(match refuse_pages(&request).and_then(|()| node(&link)) {
+        Ok(node) => storage::compact(&*node, name).await,
         Err(failure) => Err(failure),
     })
 }

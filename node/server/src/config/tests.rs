@@ -91,6 +91,7 @@ fn a_good_document_is_read() {
         }),
         region: "eu-west-1".to_owned(),
         max_staleness_millis: 250,
+        keyspace_mib: super::keyspace_mib(),
         streams: Streams {
             shard_age: Duration::from_hours(1),
             shard_mib: NonZeroU32::new(64).unwrap(),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use prometheus::{Histogram, IntCounter, IntGauge, Registry};
-use stator_store::Usage;
+use stator_store::{FileBytes, Usage};
 
 use super::{counter, gauge, histogram, signed};
 
@@ -20,6 +20,8 @@ pub(crate) struct StoreMetrics {
     memtable: IntGauge,
     journal: IntGauge,
     table: IntGauge,
+    live: IntGauge,
+    dead: IntGauge,
     l0_runs: IntGauge,
 }
 
@@ -58,6 +60,16 @@ impl StoreMetrics {
                 "stator_store_table_bytes",
                 "Bytes of table files. Updated once a second.",
             )?,
+            live: gauge(
+                registry,
+                "stator_store_live_bytes",
+                "Bytes of table files that can be read. An estimate, up to a minute old.",
+            )?,
+            dead: gauge(
+                registry,
+                "stator_store_dead_bytes",
+                "Bytes of table files that are deleted or replaced, and wait for a merge. An estimate, up to a minute old.",
+            )?,
             l0_runs: gauge(
                 registry,
                 "stator_store_level0_runs",
@@ -81,7 +93,9 @@ impl StoreMetrics {
     }
 
     /// Sets the size of the store.
-    pub(crate) fn uses(&self, usage: Usage) {
+    pub(crate) fn uses(&self, usage: Usage, files: FileBytes) {
+        self.live.set(signed(files.live));
+        self.dead.set(signed(files.dead));
         self.memtable.set(signed(usage.memtables));
         self.l0_runs.set(i64::try_from(usage.l0_runs).unwrap_or(i64::MAX));
         self.journal.set(signed(usage.journals));

@@ -16,7 +16,7 @@ use stator_catalog::{Command, NodeCommand, NodeOutcome, Outcome, Refusal};
 use stator_coordinator::tables::propose;
 use stator_coordinator::{
     DEADLINE, Rpc, admin, archive, balance, follower_reads, held, hot_keys, loads, regions, scrub,
-    serve, tasks, throughput, transactions,
+    serve, storage, tasks, throughput, transactions,
 };
 use stator_model::NodeId;
 use stator_operation::read::{Part, Place};
@@ -144,6 +144,7 @@ impl Answering {
             Rpc::Transactions => Box::pin(transactions::answer(&*self.node, &bytes)).await,
             Rpc::Regions => Box::pin(regions::answer_node(&*self.node, from, bytes)).await,
             Rpc::Tasks => tasks::answer(&*self.node),
+            Rpc::Storage => storage::answer(&*self.node, &bytes),
             Rpc::HotKeys => hot_keys::answer(&*self.node, &bytes),
             Rpc::Scrub => Box::pin(scrub::answer(&*self.node, &bytes)).await,
             Rpc::Triggers => {

@@ -13,7 +13,7 @@ use stator_coordinator::Rpc;
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 10;
 
-const QUESTIONS: [Rpc; 20] = [
+const QUESTIONS: [Rpc; 21] = [
     Rpc::Write,
     Rpc::Read,
     Rpc::Control,
@@ -34,6 +34,7 @@ const QUESTIONS: [Rpc; 20] = [
     Rpc::Triggers,
     Rpc::HotKeys,
     Rpc::ReadIndexes,
+    Rpc::Storage,
 ];
 
 const fn code(question: Rpc) -> u8 {
@@ -58,6 +59,7 @@ const fn code(question: Rpc) -> u8 {
         Rpc::Triggers => 18,
         Rpc::HotKeys => 19,
         Rpc::ReadIndexes => 20,
+        Rpc::Storage => 21,
     }
 }
 

@@ -66,6 +66,7 @@ pub struct Candidate {
     /// How old what an eventually consistent read finds may be.
     staleness: Duration,
     vector_bytes: u64,
+    keyspace_bytes: u64,
     intervals: Intervals,
     pub(crate) purpose: super::Purpose,
     audit: Arc<crate::config::Audit>,
@@ -186,6 +187,7 @@ impl Candidate {
             service,
             staleness: Duration::from_millis(config.max_staleness_millis.into()),
             vector_bytes: config.memory.vector_bytes(),
+            keyspace_bytes: u64::from(config.keyspace_mib.get()) << 20,
             intervals: config.intervals,
             purpose: super::Purpose::Production,
             metrics,
@@ -241,6 +243,7 @@ impl Candidate {
         let settings = Settings {
             staleness: self.staleness,
             vector_bytes: self.vector_bytes,
+            keyspace_bytes: self.keyspace_bytes,
             ..self.intervals.applied_to(self.purpose.applied_to(node.settings))
         };
         let node = Arc::new(Node {

@@ -25,7 +25,7 @@ use crate::admin;
 use crate::cli::{Dev, Storage, loopback};
 use crate::config::{
     Advertise, Cluster, Config, GlobalIndexes, Intervals, Listen, Memory, Node, Repair, Streams,
-    max_staleness_millis,
+    keyspace_mib, max_staleness_millis,
 };
 use crate::greeting::greeting;
 use crate::manifests::Manifests;
@@ -76,6 +76,7 @@ pub(super) fn run(
             account: options.account.clone(),
             accepted_regions: Vec::new(),
             memory: Memory::SMALL,
+            keyspace_mib: keyspace_mib(),
             // A user waits for the prompt.
             shutdown_delay_seconds: 0,
             // A follower of a global index may lack a write that its leader has.

@@ -67,11 +67,14 @@ fn list(it: &mut Description) {
     it.add::<api::Balance>("get /v1/balance", "How bytes and load are spread, and what is to move");
     it.add::<api::Scrub>("post /v1/scrub", "Has all nodes check their files and compare their replicas now");
     it.add::<api::Scrub>("get /v1/scrub", "How far they are, and what they have found");
+    it.add::<api::Storage>("get /v1/storage", "The live and dead bytes of all nodes, by table");
     it.add::<api::SlowRequests>("get /v1/slow", "The slowest requests of this node");
     it.add::<api::Partitions>("get /v1/partitions?after", "A page of partitions, after the one with this id");
     it.add::<Done>("post /v1/commands", "Changes a node, a replica, a leader or the cluster").with::<api::Command>();
     it.add::<api::Tables>("get /v1/tables?after", "A page of tables, after the one with this name");
     it.add::<api::Table>("get /v1/tables/{name}", "A table, and how an object would declare it");
+    it.add::<api::Storage>("post /v1/tables/{name}/compaction", "Has all nodes compact the keyspaces that hold a table");
+    it.add::<api::Storage>("get /v1/tables/{name}/compaction", "How far they are");
     it.add::<api::HotKeys>("get /v1/tables/{name}/hot-keys", "The hottest and the most throttled keys of a table and of its indexes");
     it.add::<Done>("put /v1/tables/{name}", "Makes a table as an object describes it").with::<api::DeclareTable>();
     it.add::<Done>("post /v1/tables/{name}/release", "Releases a table from its object").with::<api::ReleaseTable>();

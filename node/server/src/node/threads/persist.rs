@@ -5,7 +5,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 
 use stator_replica::{AppliedIndexes, Event};
-use stator_store::{Engine, Error, FjallEngine, Persister};
+use stator_store::{Engine, Error, FjallEngine, KeyspaceUsage, Persister};
 
 use super::{Picture, describe, fail_stop};
 use crate::clock;
@@ -118,7 +118,10 @@ impl PersistLoop {
     fn measure(&self) {
         let Durability::Disk { engine, .. } = &self.durability else { return };
         match engine.usage() {
-            Ok(usage) => self.metrics.uses(usage),
+            Ok(usage) => {
+                let files = engine.keyspace_usage().iter().map(KeyspaceUsage::bytes).sum();
+                self.metrics.uses(usage, files);
+            }
             Err(error) => tracing::warn!(error = %describe(&error), "the store cannot be measured"),
         }
     }
