@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use tempfile::TempDir;
 
 use crate::bare::syncs;
-use crate::cluster::{Cluster, Region};
+use crate::cluster::{Cluster, Layout, Region};
 use crate::cores::Cores;
 use crate::error::{Error, Result, io};
 use crate::line::Line;
@@ -173,6 +173,27 @@ impl Bench {
         cluster.secure()?;
         self.cores.on_both(|| cluster.start())?;
         Ok(cluster)
+    }
+
+    /// A cluster of this layout, on both cores.
+    ///
+    /// # Errors
+    /// If a node does not serve.
+    pub fn cluster(&self, name: &str, layout: Layout) -> Result<Cluster> {
+        let mut cluster =
+            Cluster::laid_out(&self.node, &self.fresh(name), &self.log(), None, layout)?;
+        self.cores.on_both(|| cluster.start())?;
+        Ok(cluster)
+    }
+
+    /// A node on the server's core, into which a library is preloaded.
+    ///
+    /// # Errors
+    /// If it does not serve.
+    pub fn node_with_library(&self, data: &Path, library: &Path) -> Result<Server> {
+        let mut command = Command::new(&self.node);
+        command.env("LD_PRELOAD", library);
+        self.cores.on_server(|| self.start(command, data))
     }
 
     /// A cluster with this delay each way between any two nodes.

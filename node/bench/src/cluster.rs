@@ -34,6 +34,27 @@ pub struct Region {
     pub port: SocketAddr,
 }
 
+/// How many nodes a cluster has, and how they are set.
+#[derive(Clone, Copy, Debug)]
+pub struct Layout {
+    /// Those that form it.
+    pub initial: usize,
+    /// Those that [join](Cluster::start_spares) later.
+    pub spares: usize,
+    /// More lines for the configuration of each.
+    pub settings: &'static str,
+}
+
+impl Layout {
+    /// Three nodes, with the memory of the machine.
+    pub const ORDINARY: Self = Self { initial: NODES, spares: 0, settings: "" };
+    /// Three, with the memory that a node takes in a pod of 1 GiB.
+    pub const PODS: Self =
+        Self { settings: "memory: {cacheMib: 256, writeBufferMib: 64}\n", ..Self::ORDINARY };
+    /// The cache and the write buffer of these, in bytes.
+    pub const POD_CACHES: u64 = (256 + 64) << 20;
+}
+
 /// The nodes that run, and where each has its configuration.
 #[derive(Debug)]
 pub struct Cluster {
@@ -42,6 +63,7 @@ pub struct Cluster {
     log: PathBuf,
     admin: Vec<SocketAddr>,
     peers: Vec<SocketAddr>,
+    initial: usize,
     /// Whether they were given the key that requests are signed with. They keep it.
     has_key: bool,
     /// Empty while they are down.
@@ -81,14 +103,30 @@ impl Cluster {
     /// # Errors
     /// If the directory cannot be written to, or there are no free ports.
     pub fn new(binary: &Path, dir: &Path, log: &Path, region: Option<Region>) -> Result<Self> {
+        Self::laid_out(binary, dir, log, region, Layout::ORDINARY)
+    }
+
+    /// The same, with other nodes.
+    ///
+    /// # Errors
+    /// As [`new`](Self::new).
+    pub fn laid_out(
+        binary: &Path,
+        dir: &Path,
+        log: &Path,
+        region: Option<Region>,
+        layout: Layout,
+    ) -> Result<Self> {
+        let Layout { initial, spares, settings } = layout;
         std::fs::create_dir_all(dir).map_err(io(format!("make {}", dir.display())))?;
         // All at once, so that no two are the same.
-        let free = (0..2 * NODES).map(|_| TcpListener::bind("127.0.0.1:0"));
+        let free = (0..2 * (initial + spares)).map(|_| TcpListener::bind("127.0.0.1:0"));
         let free = free.collect::<std::io::Result<Vec<_>>>().map_err(io("find free ports"))?;
         let ports = free.iter().map(TcpListener::local_addr).collect::<std::io::Result<Vec<_>>>();
         let ports = ports.map_err(io("find free ports"))?;
-        let (peers, admin) = ports.split_at(NODES);
-        let seeds: Vec<_> = peers.iter().map(|peer| format!("\"{peer}\"")).collect();
+        let (peers, admin) = ports.split_at(initial + spares);
+        let names: Vec<_> = (0..initial).map(|at| format!("node-{at}")).collect();
+        let seeds: Vec<_> = peers.iter().take(initial).map(|peer| format!("\"{peer}\"")).collect();
         for (at, (peer, admin)) in peers.iter().zip(admin).enumerate() {
             let id = region.map_or(ID, |region| region.id);
             let (port, named) =
@@ -97,11 +135,12 @@ impl Cluster {
                     (format!(", regions: \"{port}\""), format!("region: {name}\n"))
                 });
             let text = format!(
-                "cluster: {{id: \"{id:032x}\", initialNodes: [node-0, node-1, node-2]}}\n\
-                 node: {{name: node-{at}, zone: zone-{at}}}\n\
+                "cluster: {{id: \"{id:032x}\", initialNodes: {names:?}}}\n\
+                 node: {{name: node-{at}, zone: zone-{}}}\n\
                  data: \"{}\"\n\
                  listen: {{client: \"127.0.0.1:0\", peer: \"{peer}\", admin: \"{admin}\"{port}}}\n\
-                 seeds: [{}]\n{named}",
+                 seeds: [{}]\n{named}{settings}",
+                at % initial,
                 dir.join(format!("data-{at}")).display(),
                 seeds.join(", "),
             );
@@ -114,6 +153,7 @@ impl Cluster {
             dir,
             log,
             peers: peers.to_vec(),
+            initial,
             admin: admin.to_vec(),
             has_key: false,
             nodes: Vec::new(),
@@ -171,13 +211,36 @@ impl Cluster {
     /// # Errors
     /// If one does not.
     pub fn start(&mut self) -> Result<()> {
-        let commands = (0..NODES).map(|at| self.serve(at)).collect();
+        let commands = (0..self.initial).map(|at| self.serve(at)).collect();
         self.nodes = Server::start_together(commands, &self.log)?;
         if !self.has_key {
             self.put_key()?;
             self.has_key = true;
         }
         Ok(())
+    }
+
+    /// Starts the spare nodes, likewise.
+    ///
+    /// # Errors
+    /// If one does not serve.
+    pub fn start_spares(&mut self) -> Result<()> {
+        let commands = (self.initial..self.peers.len()).map(|at| self.serve(at)).collect();
+        self.nodes.extend(Server::start_together(commands, &self.log)?);
+        Ok(())
+    }
+
+    /// The first node that runs.
+    ///
+    /// # Errors
+    /// If none does.
+    pub fn first(&self) -> Result<&Server> {
+        self.nodes.first().ok_or(Error::Http("no node runs"))
+    }
+
+    /// The data directory of a node.
+    pub fn data(&self, at: usize) -> PathBuf {
+        self.dir.join(format!("data-{at}"))
     }
 
     /// `stator-node serve` for a node.
@@ -203,7 +266,7 @@ impl Cluster {
             run_to_end(command, &self.log)
                 .is_ok_and(|keys: AccessKeys| !keys.access_keys.is_empty())
         };
-        if put.success() && clock::poll(KEY_LIMIT, || (0..NODES).all(knows)) {
+        if put.success() && clock::poll(KEY_LIMIT, || (0..self.initial).all(knows)) {
             return Ok(());
         }
         Err(Error::TooLong { what: "a new access key", seconds: KEY_LIMIT.as_secs() })
@@ -273,9 +336,13 @@ impl Cluster {
         found.map(|(_, node)| node).ok_or(Error::Http("nobody leads the table"))
     }
 
-    fn ask<T: serde::de::DeserializeOwned>(&self, what: &str) -> Result<T> {
+    /// What `stator-node admin` prints for these words.
+    ///
+    /// # Errors
+    /// If it fails.
+    pub fn ask<T: serde::de::DeserializeOwned>(&self, what: &str) -> Result<T> {
         let mut command = self.admin(0);
-        command.arg(what);
+        command.args(what.split(' '));
         run_to_end(command, &self.log)
     }
 }

@@ -55,7 +55,11 @@ impl Requests {
 
     /// A request with the members that `put` appends.
     pub fn make(&mut self, operation: &str, put: impl FnOnce(&mut Vec<u8>)) -> &[u8] {
-        self.make_for("DynamoDB_20120810.", operation, put)
+        let is_of_streams =
+            ["DescribeStream", "GetShardIterator", "GetRecords"].contains(&operation);
+        let service =
+            if is_of_streams { "DynamoDBStreams_20120810." } else { "DynamoDB_20120810." };
+        self.make_for(service, operation, put)
     }
 
     fn make_for(

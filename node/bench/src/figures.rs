@@ -3,10 +3,13 @@
 pub mod archive;
 pub mod archive_bill;
 mod batches;
+pub mod dead_keys;
+pub mod disk;
 pub mod expiry;
 pub mod headline;
 pub mod hot_item;
 pub mod insights;
+mod jobs;
 pub mod listeners;
 pub mod memory;
 pub mod overload;
@@ -15,9 +18,11 @@ pub mod put_rate;
 pub mod read_cpu;
 pub mod regions;
 pub mod scan;
+pub mod sending;
 pub mod sidecar;
 pub mod size;
 pub mod start;
+pub mod steady;
 pub mod table_class;
 pub mod transactions;
 pub mod triggers;
@@ -55,4 +60,8 @@ pub const FIGURES: &[Figure] = &[
     partitions::FIGURE,
     size::FIGURE,
     expiry::FIGURE,
+    dead_keys::FIGURE,
+    disk::FIGURE,
+    sending::FIGURE,
+    steady::FIGURE,
 ];

@@ -159,6 +159,15 @@ pub fn resident(pid: u32) -> Result<u64> {
     Ok(kib * 1024)
 }
 
+/// How many files and sockets a process has open.
+///
+/// # Errors
+/// If there is no such process.
+pub fn open_files(pid: u32) -> Result<usize> {
+    let folder = format!("/proc/{pid}/fd");
+    Ok(fs::read_dir(&folder).map_err(io(format!("list {folder}")))?.count())
+}
+
 /// Processor time of the whole machine since it started: what was used, by whomever, and all of it.
 #[derive(Clone, Copy, Debug)]
 pub struct Machine {

@@ -2,8 +2,10 @@
 
 use std::sync::atomic::AtomicU64;
 
+use fastrand::Rng;
+
 use crate::clock;
-use crate::dynamo::{Session, TABLE, contains, is_throttled, must_be_ok};
+use crate::dynamo::{Session, TABLE, ask, contains, is_throttled, must_be_ok};
 use crate::error::Result;
 use crate::load::{Outcome, Pace, Until, drive};
 use crate::process::Server;
@@ -42,20 +44,51 @@ pub(super) fn fill(
     items: usize,
     attributes: impl Fn(usize) -> String + Sync,
 ) -> Result<()> {
-    write(node, items, |at| {
+    fill_table(node, TABLE, items, attributes)
+}
+
+/// The same for any table.
+pub(super) fn fill_table(
+    node: &Server,
+    table: &str,
+    items: usize,
+    attributes: impl Fn(usize) -> String + Sync,
+) -> Result<()> {
+    write(node, table, items, |at| {
         format!(r#"{{"PutRequest":{{"Item":{{"pk":{{"S":"{at}"}},{}}}}}}}"#, attributes(at))
     })
 }
 
-/// Deletes them.
+/// Deletes the first so many.
 pub(super) fn delete(node: &Server, items: usize) -> Result<()> {
-    write(node, items, |at| format!(r#"{{"DeleteRequest":{{"Key":{{"pk":{{"S":"{at}"}}}}}}}}"#))
+    let request = |at| format!(r#"{{"DeleteRequest":{{"Key":{{"pk":{{"S":"{at}"}}}}}}}}"#);
+    write(node, TABLE, items, request)
 }
 
-fn write(node: &Server, items: usize, request: impl Fn(usize) -> String + Sync) -> Result<()> {
+/// Sends so many requests of BatchWriteItem, given by their numbers.
+pub(super) fn write(
+    node: &Server,
+    table: &str,
+    items: usize,
+    request: impl Fn(usize) -> String + Sync,
+) -> Result<()> {
     let batch = |number| {
         let requests: Vec<_> = (number * BATCH..items).take(BATCH).map(&request).collect();
-        format!(r#""RequestItems":{{"{TABLE}":[{}]}}"#, requests.join(","))
+        format!(r#""RequestItems":{{"{table}":[{}]}}"#, requests.join(","))
     };
     send(node, "BatchWriteItem", Until::Requests(items.div_ceil(BATCH) as u64), batch).map(drop)
+}
+
+/// An attribute of so many random letters and digits.
+pub(super) fn token(seed: usize, length: usize) -> String {
+    let mut random = Rng::with_seed(seed as u64);
+    let token: String = (0..length).map(|_| random.alphanumeric()).collect();
+    format!(r#""token":{{"S":"{token}"}}"#)
+}
+
+/// Has the items of a table expire by their attribute `expires`.
+pub(super) fn enable_expiry(node: &Server, table: &str) -> Result<()> {
+    let specification = r#"{"Enabled":true,"AttributeName":"expires"}"#;
+    let members = format!(r#""TableName":"{table}","TimeToLiveSpecification":{specification}"#);
+    ask(&mut Session::open(node.address())?, "UpdateTimeToLive", &members).map(drop)
 }

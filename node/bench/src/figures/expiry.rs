@@ -4,7 +4,7 @@ use fastrand::Rng;
 use serde_json::Value;
 
 use super::archive::Admin;
-use super::batches::{delete, fill};
+use super::batches::{delete, enable_expiry, fill, token};
 use crate::bench::{Bench, say};
 use crate::dynamo::{Session, TABLE, ask};
 use crate::error::{Error, Result};
@@ -50,10 +50,8 @@ fn emptying(bench: &Bench, items: usize, empty: fn(&Server, usize) -> Result<()>
     Session::open(node.address())?.create_table(TABLE)?;
     let now = clock::wall().as_secs();
     fill(&node, items, |number| {
-        let mut random = Rng::with_seed(number as u64);
-        let expires = now - random.u64(1..MONTH_SECONDS);
-        let token: String = (0..100).map(|_| random.alphanumeric()).collect();
-        format!(r#""expires":{{"N":"{expires}"}},"token":{{"S":"{token}"}}"#)
+        let expires = now - Rng::with_seed(number as u64).u64(1..MONTH_SECONDS);
+        format!(r#""expires":{{"N":"{expires}"}},{}"#, token(number, 100))
     })?;
     stock::settle(node.pid())?;
     let before = node.usage()?;
@@ -66,10 +64,9 @@ fn emptying(bench: &Bench, items: usize, empty: fn(&Server, usize) -> Result<()>
     node.kill().map(|()| Cost { wall, cpu })
 }
 
-fn expire(node: &Server, items: usize) -> Result<()> {
-    let specification = r#"{"Enabled":true,"AttributeName":"expires"}"#;
-    let members = format!(r#""TableName":"{TABLE}","TimeToLiveSpecification":{specification}"#);
-    ask(&mut Session::open(node.address())?, "UpdateTimeToLive", &members)?;
+/// Switches TTL on, and waits until so many items have expired.
+pub(super) fn expire(node: &Server, items: usize) -> Result<()> {
+    enable_expiry(node, TABLE)?;
     let is_done = |task: &Value| task["done"] == items;
     Admin::open(node.admin_address()?)?.until_task("expiry", is_done)
 }

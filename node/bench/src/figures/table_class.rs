@@ -7,13 +7,14 @@ use serde_json::{Map, Value, json};
 
 use super::archive::Admin;
 use super::batches::{fill, send};
+use super::disk::table_bytes;
 use crate::bench::Bench;
-use crate::clock;
 use crate::dynamo::{Session, TABLE, ask};
 use crate::error::{Error, Result};
 use crate::figure::{Basis, Figure, Goal, Row};
 use crate::load::Until;
 use crate::process::Server;
+use crate::{clock, stock};
 
 /// See the module.
 pub const FIGURE: Figure = Figure {
@@ -51,7 +52,7 @@ fn text(random: &mut Rng, words: usize) -> String {
 }
 
 /// The attributes of the order with this number.
-fn order(number: usize) -> String {
+pub(super) fn order(number: usize) -> String {
     let random = &mut Rng::with_seed(number as u64);
     let line = |random: &mut Rng| {
         json!({
@@ -73,11 +74,11 @@ fn order(number: usize) -> String {
     format!(r#""order":{}"#, typed(&order))
 }
 
-fn table_bytes(data: &std::path::Path) -> f64 {
-    let within = |folder| std::fs::read_dir(folder).into_iter().flatten().flatten();
-    let files =
-        within(data.join("store/keyspaces")).flat_map(|it| within(it.path().join("tables")));
-    files.filter_map(|it| it.metadata().ok()).map(|it| it.len() as f64).sum()
+/// Has a table of the only node compressed, and waits until its items are.
+pub(super) fn compress(node: &Server, table: &str) -> Result<()> {
+    let class = format!(r#""TableName":"{table}","TableClass":"STANDARD_INFREQUENT_ACCESS""#);
+    ask(&mut Session::open(node.address())?, "UpdateTable", &class)?;
+    Admin::open(node.admin_address()?)?.until_done("table-class", 0)
 }
 
 fn run(bench: &Bench) -> Result<Vec<Row>> {
@@ -88,14 +89,11 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
         Session::open(node.address())?.create_table(TABLE)?;
         fill(node, items, order)?;
     }
-    let (class, began) = (
-        format!(r#""TableName":"{TABLE}","TableClass":"STANDARD_INFREQUENT_ACCESS""#),
-        clock::now(),
-    );
-    ask(&mut Session::open(infrequent.address())?, "UpdateTable", &class)?;
-    Admin::open(infrequent.admin_address()?)?.until_done("table-class", 0)?;
+    let began = clock::now();
+    compress(infrequent, TABLE)?;
     let took = (clock::now() - began).as_secs_f64();
-    // Replaced files go a little later.
+    // The old files go a little later.
+    stock::settle(infrequent.pid())?;
     clock::wait_until(clock::now() + Duration::from_secs(5));
     let [plain, compressed] = folders.each_ref().map(|it| table_bytes(it));
     let mut rows = vec![
