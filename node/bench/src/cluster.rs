@@ -336,6 +336,15 @@ impl Cluster {
         found.map(|(_, node)| node).ok_or(Error::Http("nobody leads the table"))
     }
 
+    /// Gives `stator-node admin` an order that has no answer. Returns whether it was taken.
+    ///
+    /// # Errors
+    /// If that cannot be run.
+    pub fn order(&self, what: &str) -> Result<bool> {
+        let done = self.admin(0).args(what.split(' ')).output();
+        Ok(done.map_err(io("run stator-node admin"))?.status.success())
+    }
+
     /// What `stator-node admin` prints for these words.
     ///
     /// # Errors

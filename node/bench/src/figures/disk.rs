@@ -121,7 +121,7 @@ fn scale_out(bench: &Bench, items: usize) -> Result<Row> {
         let largest = partitions.iter().max_by_key(|it| it.get("bytes").and_then(Value::as_u64));
         let id = largest.and_then(|it| it.get("id")?.as_str()).filter(|_| partitions.len() < 8);
         // One that is refused is tried again.
-        id.map(|id| cluster.ask::<Value>(&format!("split {id}")));
+        id.map(|id| cluster.order(&format!("split {id}")));
         clock::wait_until(clock::now() + Duration::from_secs(2));
         partitions.len() >= 8
     };

@@ -33,9 +33,9 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
     [TABLE, BUSY].into_iter().try_for_each(|table| session.create_table(table))?;
     fill(cluster.first()?, 40_000, |number| token(number, 10_000))?;
     bench.cores.on_both(|| cluster.start_spares())?;
-    cluster.ask::<serde_json::Value>("drain node-0 --no-wait")?;
+    let is_draining = cluster.order("drain node-0 --no-wait")?;
     let received = || table_bytes(&cluster.data(NODES));
-    if !clock::poll(Duration::from_secs(120), || received() > 1e6) {
+    if !is_draining || !clock::poll(Duration::from_secs(120), || received() > 1e6) {
         return Err(Error::TooLong { what: "the beginning of the move", seconds: 120 });
     }
     let pids: Vec<_> = cluster.nodes().iter().take(NODES).map(Server::pid).collect();
