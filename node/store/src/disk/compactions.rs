@@ -221,8 +221,10 @@ impl<'a> Watch<'a> {
             return Some(Obstacle::Damage(file));
         }
         let live = live.at_most(self.store.written_to(self.id));
-        let needed = tree_of(self.store, self.keyspace).room_to_compact(live);
-        let available = room.for_long_merge();
+        let tree = tree_of(self.store, self.keyspace);
+        let needed = tree.room_to_compact(live);
+        let available =
+            if tree.is_half_dead(live) { room.for_urgent_merge() } else { room.for_long_merge() };
         (needed > available).then_some(Obstacle::NoRoom { needed, available })
     }
 

@@ -86,18 +86,18 @@ impl Room {
     pub(super) fn for_long_merge(self) -> u64 {
         match self.free.checked_sub(self.beside_merges).filter(|it| *it >= self.for_merges) {
             Some(spare) => self.for_merges.max(spare / 2),
-            None => self.for_any_merge(),
+            None => self.for_urgent_merge(),
         }
     }
 
-    const fn for_any_merge(self) -> u64 {
+    pub(super) const fn for_urgent_merge(self) -> u64 {
         self.free.saturating_sub(self.beside_merges / 2)
     }
 
     pub(super) fn limits(self, reserved: Reserved) -> Limits {
         let unwritten = reserved.bytes - reserved.written;
         Limits {
-            level0_room: self.for_any_merge().saturating_sub(unwritten),
+            urgent_room: self.for_urgent_merge().saturating_sub(unwritten),
             deeper_room: self.for_long_merge().saturating_sub(unwritten),
             largest_level: if self.is_short() { self.disk / 16 } else { u64::MAX },
         }
@@ -115,6 +115,6 @@ mod tests {
         assert_eq!(allowed, [4_000, 1_000, 1_000, 1_199, 0]);
         assert_eq!([3_900, 3_899].map(|free| room(free).is_short()), [false, true]);
         let limits = room(8_400).limits(Reserved { bytes: 3_000, written: 500 });
-        assert_eq!((limits.level0_room, limits.deeper_room), (5_700, 1_500));
+        assert_eq!((limits.urgent_room, limits.deeper_room), (5_700, 1_500));
     }
 }

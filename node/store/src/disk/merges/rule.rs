@@ -48,8 +48,8 @@ pub(in crate::disk) struct Tree {
 /// What the disk allows, in bytes.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::disk) struct Limits {
-    /// What a merge of level 0 may write.
-    pub(in crate::disk) level0_room: u64,
+    /// What a merge of level 0 may write, or one of a compaction that [halves](Tree::is_half_dead) its tree.
+    pub(in crate::disk) urgent_room: u64,
     /// What any other may write.
     pub(in crate::disk) deeper_room: u64,
     /// A level with more is due in any case.
@@ -104,6 +104,11 @@ impl Tree {
         if is_one_merge { last } else { last.max(with_indexes(self.bytes_above_last())) }
     }
 
+    /// Whether a full compaction frees more than it writes. That is worth a time without room for new data.
+    pub(in crate::disk) fn is_half_dead(&self, live: u64) -> bool {
+        live <= self.bytes() / 2
+    }
+
     /// Bytes to keep free on a disk of this size. A tree of over an eighth of it gets no room for its last level: half of the disk would
     /// stay empty.
     pub(in crate::disk) fn reserve(&self, live: u64, disk: u64) -> u64 {
@@ -145,7 +150,9 @@ impl Tree {
     }
 
     fn merge_from(&self, from: usize, limits: Limits) -> Option<Merge> {
-        let room = if from == 0 { limits.level0_room } else { limits.deeper_room };
+        let compaction = self.compaction.filter(|_| self.compacted_level() == Some(from));
+        let is_urgent = from == 0 || compaction.is_some_and(|it| self.is_half_dead(it.live));
+        let room = if is_urgent { limits.urgent_room } else { limits.deeper_room };
         let can_begin = |merge: &Merge| {
             !self.level(from).is_locked
                 && (!self.level(merge.to).is_locked || Defect::MergesShareLevel.is_armed())

@@ -4,7 +4,7 @@ use super::*;
 
 const MB: u64 = 1_000_000;
 const AMPLE: Limits =
-    Limits { level0_room: u64::MAX, deeper_room: u64::MAX, largest_level: u64::MAX };
+    Limits { urgent_room: u64::MAX, deeper_room: u64::MAX, largest_level: u64::MAX };
 
 fn tree(megabytes: [u64; LAST + 1]) -> Tree {
     let level = |megabytes: u64| {
@@ -15,7 +15,7 @@ fn tree(megabytes: [u64; LAST + 1]) -> Tree {
 }
 
 fn with_room(megabytes: u64) -> Limits {
-    Limits { level0_room: megabytes * MB, deeper_room: megabytes * MB, ..AMPLE }
+    Limits { urgent_room: megabytes * MB, deeper_room: megabytes * MB, ..AMPLE }
 }
 
 fn first(tree: &Tree, limits: Limits) -> Option<(usize, usize, Method)> {
@@ -50,6 +50,16 @@ fn a_full_compaction_needs_room_only_for_what_is_live() {
     assert!((200..220).contains(&needed), "{needed}");
     assert_eq!(first(&tree, with_room(needed + 1)), Some((5, 6, Method::Rewrite)));
     assert_eq!(first(&tree, with_room(needed - 1)), None);
+}
+
+#[test]
+fn a_compaction_that_halves_its_tree_may_take_the_room_of_new_data() {
+    let limits = Limits { deeper_room: 390 * MB, ..with_room(2_000) };
+    let begins = |live| {
+        let compaction = Some(Compaction { level: 0, live: live * MB });
+        first(&Tree { compaction, ..tree([0, 0, 0, 0, 0, 0, 1_800]) }, limits).is_some()
+    };
+    assert_eq!([350, 900, 1_000].map(begins), [true, true, false]);
 }
 
 #[test]
