@@ -81,7 +81,7 @@ impl FeatureLevel {
     pub const CHECKED_COMPRESSION: Self = Self(15);
     /// Policies may limit searches to HASH values.
     pub const SEARCH_CONDITIONS: Self = Self(15);
-    /// Nodes ask each other about their stores, and a follower may ask to move to another keyspace.
+    /// Nodes ask each other about their stores, and a replica may ask to move to another keyspace.
     pub const STORAGE: Self = Self(15);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(16);

@@ -7,7 +7,9 @@
 //! After they have read the store, readers look whether that counts ([`ReplicaHandle::vouches_for`]): the replica may have ended meanwhile,
 //! or its partition may have been split.
 
-use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
+mod rebuild;
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::Duration;
 
@@ -20,6 +22,7 @@ use stator_model::{
 use stator_operation::read::Place;
 use stator_store::state::{IndexTotals, PartitionState};
 
+pub use self::rebuild::Damage;
 use crate::digest::Digest;
 use crate::expiry::Removal;
 use crate::intents::Intents;
@@ -43,11 +46,7 @@ pub struct ReplicaHandle {
     ended: AtomicBool,
     has_only_streams: AtomicBool,
     asleep: AtomicBool,
-    /// A [`Damage`], or [`SOUND`].
-    damage: AtomicU8,
-    /// It leads, and no healthy replica could take over.
-    is_last_copy: AtomicBool,
-    wants_move: AtomicBool,
+    rebuild: rebuild::Flags,
     /// Until when no other node can lead, in microseconds; [`FOR_EVER`] if none ever can.
     lease: AtomicU64,
     /// Up to when all that was acknowledged anywhere is applied here, in microseconds; 0 if that is not known.
@@ -91,17 +90,6 @@ const NEW_UP_TO: LogIndex = LogIndex::new(4);
 /// No node has this id.
 const NO_NODE: u64 = u64::MAX;
 
-const SOUND: u8 = 0;
-
-/// What is wrong with a replica. The later one outranks the earlier.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Damage {
-    /// Some items cannot be decoded. That is over once all of them are replaced.
-    Undecodable = 1,
-    /// A file is damaged, or the replica differs from the others. Only a rebuild ends that.
-    Lasting = 2,
-}
-
 type Wake = Box<dyn FnOnce() + Send>;
 
 /// Whether a read may go to the store now.
@@ -134,9 +122,7 @@ impl ReplicaHandle {
                 state.description_version == DescriptionVersion::LAST,
             ),
             asleep: AtomicBool::new(false),
-            damage: AtomicU8::new(SOUND),
-            is_last_copy: AtomicBool::new(false),
-            wants_move: AtomicBool::new(false),
+            rebuild: rebuild::Flags::default(),
             lease: AtomicU64::new(0),
             complete: AtomicU64::new(0),
             leader: AtomicU64::new(NO_NODE),
@@ -196,59 +182,6 @@ impl ReplicaHandle {
             && !self.has_ended()
             && !self.must_yield()
             && (place.is_of_stream() || !self.has_only_streams())
-    }
-
-    /// Notes that the tablet does not hold what it should. The group rebuilds the replica, which then has another handle.
-    pub fn mark_damaged(&self, damage: Damage) {
-        self.damage.fetch_max(damage as u8, Ordering::AcqRel);
-    }
-
-    /// Notes that all its items can be decoded again. Other damage stays.
-    pub fn mark_decodable(&self) {
-        let (from, order) = (Damage::Undecodable as u8, Ordering::SeqCst);
-        if self.damage.compare_exchange(from, SOUND, order, order).is_ok() {
-            self.set_last_copy(false);
-        }
-    }
-
-    /// How it was [marked](Self::mark_damaged).
-    pub fn damage(&self) -> Option<Damage> {
-        let marked = self.damage.load(Ordering::Acquire);
-        [Damage::Undecodable, Damage::Lasting].into_iter().find(|damage| *damage as u8 == marked)
-    }
-
-    /// Whether it was.
-    pub fn is_damaged(&self) -> bool {
-        self.damage.load(Ordering::Acquire) != SOUND
-    }
-
-    /// Has the group rebuild this replica in another keyspace, or no longer. It serves meanwhile, and then has another handle.
-    pub fn set_wants_move(&self, wants_move: bool) {
-        self.wants_move.store(wants_move, Ordering::Release);
-    }
-
-    /// Whether that is [set](Self::set_wants_move).
-    pub fn wants_move(&self) -> bool {
-        self.wants_move.load(Ordering::Acquire)
-    }
-
-    /// Whether it takes a snapshot that its log would not need.
-    pub(crate) fn wants_rebuild(&self) -> bool {
-        self.is_damaged() || self.wants_move()
-    }
-
-    /// Whether it is damaged, and no other replica can answer in its place.
-    pub fn is_last_copy(&self) -> bool {
-        self.is_damaged() && !self.must_yield()
-    }
-
-    /// Whether it is damaged, and leaves requests and snapshots to other replicas. A last copy serves what it can.
-    pub fn must_yield(&self) -> bool {
-        self.is_damaged() && !self.is_last_copy.load(Ordering::Acquire) && self.lease().is_some()
-    }
-
-    pub(crate) fn set_last_copy(&self, is_last_copy: bool) {
-        self.is_last_copy.store(is_last_copy, Ordering::Release);
     }
 
     /// Whether it has applied the deletion of its table.
