@@ -16,6 +16,7 @@ pub(crate) mod known;
 pub(crate) mod leader;
 pub mod loads;
 pub(crate) mod local;
+pub(crate) mod nodes;
 pub(crate) mod observation;
 pub(crate) mod orders;
 pub(crate) mod remote;

@@ -7,11 +7,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use stator_admin::api::{self, Failure, Id, NodeStorage, Reason, Storage, StoreUsage, TableUsage};
-use stator_catalog::{FeatureLevel, NodeState};
+use stator_catalog::FeatureLevel;
 use stator_model::{NodeId, TabletId};
 use stator_replica::Published;
 use stator_store::{FileBytes, KeyspaceUsage, MergeProgress, Urgency};
 
+use crate::base::nodes::ask_each;
 use crate::{DEADLINE, Environment, Rpc};
 
 /// Tables of one node in an answer, at most.
@@ -61,11 +62,7 @@ async fn ask_all(env: &impl Environment, question: Question) -> Result<Storage, 
         let store = bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok());
         NodeStorage { node: Id(node), name, store }
     };
-    let present = catalog.nodes().filter(|node| node.state != NodeState::Lost);
-    let present: Vec<_> = present.map(|node| (node.id, node.name.clone())).collect();
-    let mut nodes = env.all(present.into_iter().map(ask).collect()).await;
-    nodes.sort_by(|one, other| one.name.cmp(&other.name));
-    Ok(Storage { nodes })
+    Ok(Storage { nodes: ask_each(env, ask).await })
 }
 
 /// Answers another node.

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use stator_admin::api::{Failure, Id, NodeScrub, Reason, Scrub, ScrubProgress};
-use stator_catalog::{FeatureLevel, NodeState};
+use stator_catalog::FeatureLevel;
 use stator_model::{NodeId, PartitionId};
 use stator_replica::Damage;
 use stator_replica::digest::Progress;
 
 use super::{begin_here, requested};
 use crate::base::damage;
+use crate::base::nodes::ask_each;
 use crate::{DEADLINE, Environment, Rpc, replica};
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -79,11 +80,7 @@ async fn ask_all(env: &impl Environment, question: Question) -> Result<Scrub, Fa
         let progress = if let Some(Answer::Progress(it)) = answer { Some(it) } else { None };
         NodeScrub { node: Id(node), name, progress }
     };
-    let present = catalog.nodes().filter(|node| node.state != NodeState::Lost);
-    let present: Vec<_> = present.map(|node| (node.id, node.name.clone())).collect();
-    let mut nodes = env.all(present.into_iter().map(of).collect()).await;
-    nodes.sort_by(|one, other| one.name.cmp(&other.name));
-    Ok(Scrub { nodes })
+    Ok(Scrub { nodes: ask_each(env, of).await })
 }
 
 pub(super) async fn ask(
