@@ -270,7 +270,7 @@ fn carry_out(store: &Store, running: &Arc<Running>) -> Result<()> {
     // While the levels are still locked: a damaged one has to stay so. The new files stay until the next start, so it is never retried.
     merged.or_else(|failure| {
         let is_explained =
-            !store.is_open() || store.search.find_in(keyspace, merge.from..=merge.to).is_some();
+            !store.is_open() || store.search.finds_in(keyspace, merge.from..=merge.to);
         if is_explained { Ok(()) } else { Err(Error::write(failure.into())) }
     })?;
     let upper_files = before.level(merge.from).map(|level| level.table_count());

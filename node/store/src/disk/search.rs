@@ -53,16 +53,12 @@ impl Search {
         }
     }
 
-    /// The first damaged table in these levels, and where it is damaged. Reads all tables before it.
-    pub(super) fn find_in(
-        &self,
-        keyspace: &Keyspace,
-        levels: RangeInclusive<usize>,
-    ) -> Option<(PathBuf, u64)> {
-        first_in(keyspace, levels, |file| self.check(file).ok()?)
+    /// Whether a table in these levels is damaged. Reads all tables up to the first that is.
+    pub(super) fn finds_in(&self, keyspace: &Keyspace, levels: RangeInclusive<usize>) -> bool {
+        first_in(keyspace, levels, |file| self.check(file).ok()?).is_some()
     }
 
-    /// The same of the tables that are known to be damaged.
+    /// The first table in these levels that is known to be damaged, and where.
     pub(super) fn known_in(
         &self,
         keyspace: &Keyspace,
