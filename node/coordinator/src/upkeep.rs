@@ -1,4 +1,4 @@
-//! Keeps the records of partitions in order: changes that have had their time go, what is missing is made up, and the space of what is
+//! Keeps the records of partitions in order: changes that have had their time go, so do unused entries of expiry, and the space of what is
 //! deleted is given back.
 //!
 //! The first two are entries of a partition's log, so only its leader asks for them. Space is given back by each replica for itself.
@@ -153,8 +153,13 @@ async fn take_step(
         here.note(Observation::ChangesOutdated(until));
     }
     let many = settings.many_records.min(most);
+    // While TTL is on, the pass is a backfill, and a job of the task `expiry`.
+    let unused_entries = match table.expiry_attribute() {
+        Some(_) => Ok(None),
+        None => expiry::next_step(engine, handle, table, settings.looked_at_once),
+    };
     let steps = [
-        (expiry::next_step(engine, handle, table, settings.looked_at_once), 1),
+        (unused_entries.map(|step| step.map(|step| step.upkeep)), 1),
         (outdated, many),
         (relief.map_or(Ok(None), |part| relieve(engine, handle, table, part)), many),
         (unshown(engine, handle, table, most), many),

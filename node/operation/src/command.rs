@@ -338,7 +338,8 @@ impl ItemCommand {
             if let Some(index) = late.filter(|_| may_refuse) {
                 return Evaluation::refused(global_index::held_up(table, index));
             }
-            if let Some(attribute) = attribute {
+            let leaves_entry = matches!(self, Self::Expire(ExpireItem { has_entry: false, .. }));
+            if let Some(attribute) = attribute.filter(|_| !leaves_entry) {
                 evaluation.expiry = ExpiryWrites::of(attribute, before, write.after());
             }
             if let (true, Ok(written)) = (is_summed, &mut evaluation.reply) {

@@ -23,6 +23,8 @@ pub struct ExpireItem {
     pub(crate) location: Location,
     /// The entry for which the item is looked at. It goes if it is not the item's.
     pub(crate) entry: Expiry,
+    /// See [`Self::without_entry`]. It is not sent to other nodes.
+    pub(crate) has_entry: bool,
     pub(crate) charge: Charge,
     pub(crate) local_indexes: Option<LocalIndexes>,
 }
@@ -46,7 +48,14 @@ impl ExpireItem {
             table: Arc::clone(table),
             location,
             entry,
+            has_entry: true,
         }
+    }
+
+    /// The item is older than the order of expiry, so the deletion of its entry is saved. If it has one after all, that stays as a hint.
+    #[must_use]
+    pub fn without_entry(self) -> Self {
+        Self { has_entry: false, ..self }
     }
 
     /// Answers with the item if it is deleted. Nothing is charged for it.

@@ -10,7 +10,7 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 use stator_model::{
-    DescriptionVersion, Expiry, KeyRange, Location, TableDescription, TabletId, UnixMillis, planted,
+    DescriptionVersion, Expiry, KeyRange, Location, TableDescription, TabletId, planted,
 };
 use stator_store::keys::{self, Key};
 use stator_store::state::PartitionState;
@@ -36,6 +36,23 @@ pub(crate) struct Removal {
     since: Option<DescriptionVersion>,
     /// The partition has no entry before this key.
     first: Bytes,
+}
+
+/// A step of the pass.
+pub struct Step {
+    /// What it writes.
+    pub upkeep: Upkeep,
+    /// The items that it has read; none if entries are removed.
+    pub read: ItemsRead,
+}
+
+/// Items that a backfill has read.
+#[derive(Debug, Default)]
+pub struct ItemsRead {
+    /// All of them.
+    pub count: usize,
+    /// The entries of those that say when they expire.
+    pub entries: Vec<(Expiry, Location)>,
 }
 
 /// The effect that an item has this entry, or has not.
@@ -73,7 +90,7 @@ pub fn next_step(
     handle: &ReplicaHandle,
     table: &TableDescription,
     most: usize,
-) -> Result<Option<Upkeep>, Error> {
+) -> Result<Option<Step>, Error> {
     let Some(time_to_live) = &table.time_to_live else { return Ok(None) };
     let (found, view) = (handle.applied(), engine.snapshot()?);
     let (partition, tablet) = (handle.partition(), handle.tablet());
@@ -89,8 +106,9 @@ pub fn next_step(
         Some(Pass { next: Some(next), .. }) => next,
         None => state.range.start.clone(),
     };
+    let mut read = ItemsRead::default();
     let (mut effects, next) = match table.expiry_attribute() {
-        Some(attribute) => missing(&*view, tablet, (&from, &state), (attribute, most))?,
+        Some(attribute) => missing(&*view, tablet, (&from, &state), (attribute, most), &mut read)?,
         None => {
             let mut removal = handle.expiry_removal();
             if removal.since.replace(time_to_live.since) != Some(time_to_live.since) {
@@ -102,8 +120,8 @@ pub fn next_step(
     let next = next.filter(|_| !planted!(PassCutShort));
     let value = Pass { version: time_to_live.since, next }.encode();
     effects.push(Effect { key: key.into(), value: Some(value) });
-    let (version, not_before) = (state.description_version, UnixMillis::default());
-    Ok(Some(Upkeep { not_before, ..Upkeep::new(partition, version, found, effects) }))
+    let upkeep = Upkeep::new(partition, state.description_version, found, effects);
+    Ok(Some(Step { upkeep, read }))
 }
 
 /// The entries of items from a location on, and how far that goes.
@@ -112,23 +130,26 @@ fn missing(
     tablet: TabletId,
     (from, state): (&[u8], &PartitionState),
     (attribute, most): (&str, usize),
+    read: &mut ItemsRead,
 ) -> Result<(Vec<Effect>, Option<Bytes>), Error> {
     // A pass that a parent began may not have come to this range yet.
     let (start, end) = keys::item_bounds(&state.range);
     let start = start.max(keys::item_bound(from));
     let items = view.scan(tablet, Bound::Included(&start), Bound::Excluded(&end));
     let (mut effects, mut bytes, mut written) = (Vec::new(), 0, 0);
-    for (count, item) in items.enumerate() {
+    for item in items {
         let (key, value) = item?;
         let Key::Item(location) = Key::parse(&key)? else { continue };
-        if count == most || bytes > LOOKED_AT || written >= STEP_BYTES {
+        if read.count == most || bytes > LOOKED_AT || written >= STEP_BYTES {
             return Ok((effects, Some(Bytes::copy_from_slice(location.as_bytes()))));
         }
         bytes += value.len();
+        read.count += 1;
         let expiry = Expiry::of(&StoredItem::decode(tablet, &key, value)?, attribute);
         let entry = expiry.map(|expiry| entry(expiry, &location, true));
         written += entry.as_ref().map_or(0, Effect::bytes);
         effects.extend(entry);
+        read.entries.extend(expiry.map(|expiry| (expiry, location)));
     }
     Ok((effects, None))
 }

@@ -29,11 +29,12 @@ async fn create_table(client: &Client) {
     set_up_table(client, request.global_secondary_indexes(index.build().expect("complete"))).await;
 }
 
-async fn put_expired(client: &Client) {
+/// `seconds` says by its number when an item expires, from now.
+async fn put_many(client: &Client, seconds: impl Fn(i64) -> i64) {
     let write = |number: i64| {
         let put = PutRequest::builder()
             .item("pk", AttributeValue::S(number.to_string()))
-            .item("expires", seconds_from_now(-DAY_SECONDS - number % 7));
+            .item("expires", seconds_from_now(seconds(number)));
         WriteRequest::builder().put_request(put.build().expect("complete")).build()
     };
     for writes in (0..ITEMS).map(write).collect::<Vec<_>>().chunks(25) {
@@ -74,7 +75,7 @@ async fn a_backlog_shows_its_lag_and_its_cause_and_goes_when_that_is_mended() {
     cluster.admin(0, "throughput Ignore").await;
     create_table(&client).await;
     put(&client, "lasting".to_owned(), seconds_from_now(DAY_SECONDS)).await;
-    put_expired(&client).await;
+    put_many(&client, |number| -DAY_SECONDS - number % 7).await;
     stall_index(&cluster).await;
     enable(&client).await;
 
@@ -103,5 +104,27 @@ async fn a_backlog_shows_its_lag_and_its_cause_and_goes_when_that_is_mended() {
         })
         .await;
     }
+    cluster.assert_sound();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backfill_deletes_what_has_expired_and_misses_nothing_that_expires_later() {
+    let mut cluster = Cluster::start_configured(3, "intervals: {expiry: 1s, upkeep: 10m}\n").await;
+    let client = cluster.retrying_client();
+    cluster.admin(0, "throughput Ignore").await;
+    set_up_table(&client, table_request(&client, TABLE, KeyAttribute::new("pk", 'S'), None)).await;
+    let seconds = |number| match number % 10 {
+        0 => DAY_SECONDS,
+        1 | 2 => 10,
+        _ => -DAY_SECONDS,
+    };
+    put_many(&client, seconds).await;
+    enable(&client).await;
+
+    let lasting = (0..ITEMS).step_by(10).map(|number| number.to_string()).collect();
+    eventually("only the lasting items to be left", LIMIT, async || {
+        keys(&client).await.eq(&lasting).then_some(())
+    })
+    .await;
     cluster.assert_sound();
 }

@@ -3,14 +3,13 @@
 //! A sweep goes batch by batch to what was due when it began. Each search starts where the last one ended, also in the next sweep: one
 //! from the front would cross all that was deleted before, for as long as the store has not compacted it.
 //!
-//! Entries also appear behind that position: by a backfill, by a write with a time in the past, or because a delete has failed. A full
-//! sweep starts at the front, and finds these. Nothing here survives a crash, so the first sweep is a full one.
+//! Entries also appear behind that position: with a partition that is newly led, by a write with a time in the past, or because a delete has
+//! failed. A full sweep starts at the front, and finds these. Nothing here survives a crash, so the first sweep is a full one.
 
 use std::time::Duration;
 
 use stator_model::{Expiry, PartitionId, UnixMillis};
 use stator_replica::expiry::Position;
-use stator_store::Pass;
 
 /// Intervals between two full sweeps, unless it is known that entries may be behind the position.
 const INTERVALS_TO_FULL_SWEEP: u32 = 4;
@@ -18,9 +17,6 @@ const INTERVALS_TO_FULL_SWEEP: u32 = 4;
 const SEARCH_TIMES_TO_FULL_SWEEP: u32 = 10;
 /// Batches in an interval while all their deletes fail, as they do if a GSI is behind.
 const FAILED_BATCHES: u32 = 20;
-
-/// The partitions that are swept, and how far the backfill of each is.
-pub(super) type Backfills = Vec<(PartitionId, Option<Pass>)>;
 
 /// What came of a search and its deletes. Entries are in their order.
 pub(super) struct Batch {
@@ -53,8 +49,8 @@ struct Sweep {
 struct LastFullSweep {
     began: Duration,
     search_time: Duration,
-    /// As they were when it began.
-    backfills: Backfills,
+    /// Those that were swept when it began.
+    partitions: Vec<PartitionId>,
     /// The oldest entry whose delete has failed since it began.
     failed: Option<Expiry>,
 }
@@ -88,21 +84,21 @@ impl Sweeper {
         &mut self,
         now: Duration,
         wall: UnixMillis,
-        backfills: impl FnOnce() -> Backfills,
+        partitions: impl FnOnce() -> Vec<PartitionId>,
     ) -> (Position, UnixMillis) {
-        let sweep = self.sweep.take().unwrap_or_else(|| self.begin(now, wall, backfills()));
+        let sweep = self.sweep.take().unwrap_or_else(|| self.begin(now, wall, partitions()));
         (self.position.clone(), self.sweep.insert(sweep).until)
     }
 
-    fn begin(&mut self, now: Duration, wall: UnixMillis, backfills: Backfills) -> Sweep {
+    fn begin(&mut self, now: Duration, wall: UnixMillis, partitions: Vec<PartitionId>) -> Sweep {
         let age = now.saturating_sub(self.last_full.began);
         let is_wanted = self.has_failed()
-            || backfills != self.last_full.backfills
+            || partitions != self.last_full.partitions
             || age >= self.interval * INTERVALS_TO_FULL_SWEEP;
         let is_full = is_wanted && age >= self.last_full.search_time * SEARCH_TIMES_TO_FULL_SWEEP;
         if is_full {
             self.position = Position::default();
-            self.last_full = LastFullSweep { began: now, backfills, ..LastFullSweep::default() };
+            self.last_full = LastFullSweep { began: now, partitions, ..LastFullSweep::default() };
         }
         Sweep { began: now, until: wall, is_full, reached: None }
     }

@@ -44,7 +44,7 @@ fn count(rig: &Rig, kind: u8) -> usize {
 fn step(rig: &mut Rig) -> bool {
     let found = expiry::next_step(&*rig.engine, &rig.handle("tab"), &rig.table("tab"), 2).unwrap();
     let is_step = found.is_some();
-    found.into_iter().for_each(|upkeep| rig.core.step(Event::Upkeep(upkeep)));
+    found.into_iter().for_each(|step| rig.core.step(Event::Upkeep(step.upkeep)));
     rig.settle();
     is_step
 }
@@ -133,6 +133,25 @@ fn items_that_were_there_before_get_their_entries_step_by_step_whatever_dies() {
 }
 
 #[test]
+fn an_entry_that_a_delete_has_left_goes_with_the_next_look() {
+    let mut rig = Rig::with_table();
+    declare(&mut rig, Some("until"));
+    put(&mut rig, "k", PAST);
+    rig.settle();
+    let (expiry, location) =
+        search(&rig, &[KeyRange::ALL], Position::default(), 1).entries.remove(0);
+    let delete = ExpireItem::new(&rig.table("tab"), location, expiry).without_entry();
+    let command = ItemCommand::Expire(delete);
+    let prefetched = rig.prefetch(&command);
+    rig.submit(command, prefetched);
+    rig.settle();
+    assert_eq!((count(&rig, 1), count(&rig, 6)), (0, 1));
+    expire(&mut rig);
+    rig.settle();
+    assert_eq!(count(&rig, 6), 0);
+}
+
+#[test]
 fn a_partition_under_an_older_version_takes_no_step() {
     let mut rig = Rig::with_table();
     put(&mut rig, "k", PAST);
@@ -153,7 +172,7 @@ fn a_partition_under_an_older_version_takes_no_step() {
     let found = next(&table).expect("a step");
     // It was found under a version under which it is not wrong; under the next it may be.
     declare(&mut rig, Some("other"));
-    rig.core.step(Event::Upkeep(found));
+    rig.core.step(Event::Upkeep(found.upkeep));
     rig.settle();
     assert_eq!(count(&rig, 6), 0);
 }

@@ -22,7 +22,7 @@ struct Tablet {
     sweeper: Sweeper,
     /// At most one in a second.
     entries: BTreeMap<Position, (Expiry, Entry)>,
-    backfills: Backfills,
+    partitions: Vec<PartitionId>,
     now: Duration,
     /// Entries that searches have read, deleted ones included.
     read: u32,
@@ -33,7 +33,7 @@ impl Tablet {
         let mut tablet = Self {
             sweeper: Sweeper::new(INTERVAL),
             entries: BTreeMap::new(),
-            backfills: vec![(PartitionId::new(1), None)],
+            partitions: vec![PartitionId::new(1)],
             now: Duration::ZERO,
             read: 0,
         };
@@ -48,7 +48,7 @@ impl Tablet {
     fn batch(&mut self) {
         self.now = self.now.max(self.sweeper.due_at());
         let wall = UnixMillis((START + self.now.as_secs()) * 1000);
-        let (from, until) = self.sweeper.next_search(self.now, wall, || self.backfills.clone());
+        let (from, until) = self.sweeper.next_search(self.now, wall, || self.partitions.clone());
         let end = Position::before(Expiry::end_of_due(until));
         let mut batch =
             Batch { tried: vec![], failed: vec![], next: None, search_time: Duration::ZERO };
@@ -96,13 +96,13 @@ fn a_backlog_is_read_once_and_without_a_pause_and_shows_as_lag() {
 }
 
 #[test]
-fn an_entry_behind_the_position_is_found_and_sooner_if_a_backfill_or_a_leader_has_moved() {
+fn an_entry_behind_the_position_is_found_and_sooner_if_a_leader_has_moved() {
     let mut tablet = Tablet::with([], Entry::Live);
     tablet.batch();
     tablet.set(7, Entry::Live);
     assert_eq!(tablet.drain(), 20);
     tablet.set(8, Entry::Live);
-    tablet.backfills.push((PartitionId::new(2), None));
+    tablet.partitions.push(PartitionId::new(2));
     assert_eq!(tablet.drain(), 5);
 }
 
