@@ -121,7 +121,50 @@ impl Measured {
 
 #[cfg(test)]
 mod tests {
+    use stator_model::TabletId;
+    use stator_store::{Batch, Engine as _, FjallEngine, Options};
+
     use super::*;
+
+    /// Auto-scaling and the balancer go by this ratio.
+    #[tokio::test]
+    async fn bytes_that_are_about_to_go_are_no_data() {
+        const MIB: u64 = 1 << 20;
+        let dir = tempfile::tempdir().unwrap();
+        let options = Options { write_buffer: 8 * MIB, calm_after: SPAN, ..Options::default() };
+        let (engine, tablet) = (
+            FjallEngine::open(dir.path(), options.clone()).unwrap(),
+            TabletId { keyspace: 1, prefix: 1 },
+        );
+        let mut deletes = Batch::new();
+        for key in 0..640_u32 {
+            let (mut put, mut value) = (Batch::new(), vec![0; 64 << 10]);
+            fastrand::Rng::with_seed(key.into()).fill(&mut value);
+            put.put(tablet, &key.to_be_bytes(), value);
+            engine.commit(put).unwrap();
+            if key % 4 > 0 {
+                deletes.delete(tablet, &key.to_be_bytes());
+            }
+        }
+        engine.commit(deletes).unwrap();
+        engine.persist().unwrap();
+        drop(engine);
+
+        // A store that is opened estimates at once.
+        let engine = Arc::new(FjallEngine::open(dir.path(), options).unwrap());
+        let estimated = async {
+            while engine.reclaimable() == 0 {
+                tokio::task::yield_now().await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(60), estimated).await.unwrap();
+        let space = Arc::new(Space::new(Some(dir.path().into()), Arc::clone(&engine) as _));
+        let mut forecast = Forecast::new(space, &Registry::new()).unwrap();
+        forecast.relief();
+        let data = forecast.data.get() * forecast.left.get() as f64 / MIB as f64;
+        let files = engine.usage().unwrap().tables / MIB;
+        assert!(files > 30 && (5.0..15.0).contains(&data), "{data} of {files} MiB");
+    }
 
     #[test]
     fn a_disk_that_fills_says_so_hours_before() {
