@@ -51,6 +51,8 @@ pub struct Summary {
     pub imports: u64,
     /// Replicas that were found damaged.
     pub damaged: u64,
+    /// Replicas that asked to move to another keyspace.
+    pub moved: u64,
     /// Records that the targets of triggers have taken.
     pub delivered: u64,
     /// Partitions that the balancer had weighed in the end.

@@ -25,5 +25,6 @@ fn campaign(kind: &str, seeds: u64, plan: fn(u64) -> Plan) {
     println!(
         "evidence: simulated {kind} clusters seeds={seeds} answered={answered} damaged={damaged} weighed={weighed} violations=0"
     );
+    assert!(total.moved > seeds / 4, "{total:#?}");
     assert!(answered > seeds && damaged > seeds && weighed > seeds / 4, "{total:#?}");
 }

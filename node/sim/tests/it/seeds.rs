@@ -35,6 +35,7 @@ fn add(sum: &mut Summary, one: &Summary) {
     sum.exports += one.exports;
     sum.imports += one.imports;
     sum.damaged += one.damaged;
+    sum.moved += one.moved;
     sum.delivered += one.delivered;
     sum.weighed += one.weighed;
     sum.entries += one.entries;
