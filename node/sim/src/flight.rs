@@ -298,7 +298,8 @@ impl OwnTask {
     /// A look for what has expired.
     pub fn expiry(here: Arc<Surroundings>) -> Self {
         let expire = async move { expiry::expire_first(&*here).await };
-        Self::new(Purpose::Expiry, expire)
+        // So that clients write between its search and its deletes.
+        Self { naps: 1_000, ..Self::new(Purpose::Expiry, expire) }
     }
 
     /// What an operator asks for.

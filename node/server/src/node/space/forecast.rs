@@ -134,7 +134,7 @@ mod tests {
         let options = Options { write_buffer: 8 * MIB, calm_after: SPAN, ..Options::default() };
         let (engine, tablet) = (
             FjallEngine::open(dir.path(), options.clone()).unwrap(),
-            TabletId { keyspace: 1, prefix: 1 },
+            TabletId { keyspace: 1, prefix: 1 << 32 },
         );
         let mut deletes = Batch::new();
         for key in 0..640_u32 {
