@@ -159,10 +159,16 @@ impl Tree {
                 && (merge.room <= room || Defect::RoomIgnored.is_armed())
         };
         let to = self.destination(from, limits.largest_level);
+        // A destination that is due goes first. Else level 0 would take it again as soon as it is free, and it would grow without end.
+        let is_target_due = compaction.is_none()
+            && to < LAST
+            && self.is_overfull(to, limits)
+            && self.merge_from(to, limits).is_some();
+        let whole = (!is_target_due).then(|| self.whole(from, to));
         // The level above the destination is empty. There the files wait, and level 0 goes on taking flushes.
         let parked = (to > from + 1).then(|| self.whole(from, to - 1));
         let step = (from == LAST - 1).then(|| self.step(room)).flatten();
-        [Some(self.whole(from, to)), parked, step].into_iter().flatten().find(can_begin)
+        [whole, parked, step].into_iter().flatten().find(can_begin)
     }
 
     fn whole(&self, from: usize, to: usize) -> Merge {

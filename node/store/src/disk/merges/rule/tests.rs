@@ -169,3 +169,21 @@ fn ten_times_the_data_is_written_less_than_twice_as_often() {
     let [small, large] = [2, 20].map(times_written);
     assert!(large < 12.0 && large < 2.0 * small, "{small} and {large}");
 }
+
+/// Under writes at full speed level 0 is due again when its merge ends, and its thread asks first.
+#[test]
+fn a_level_0_that_is_always_due_keeps_no_lower_level_from_its_merge() {
+    let (mut model, mut largest) = (Model::default(), 0);
+    while model.flushes * FLUSH_BYTES < 20_000 * MB {
+        (0..RUNS).for_each(|_| model.flush());
+        while let Some(merge) = { model.tree() }.due_merges(AMPLE).min_by_key(|it| it.from) {
+            largest = largest.max(if merge.from == 0 { merge.room } else { 0 });
+            model.begin(merge, AMPLE);
+        }
+        while !model.running.is_empty() {
+            model.end(0);
+        }
+    }
+    let times_written = model.written / (model.flushes * FLUSH_BYTES);
+    assert!(times_written < 12 && largest < 2_000 * MB, "{times_written}, {largest}");
+}
