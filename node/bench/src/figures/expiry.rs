@@ -1,10 +1,13 @@
 //! How long a backlog of expired items takes, beside a client that deletes as many.
 
+use std::time::Duration;
+
 use fastrand::Rng;
 use serde_json::Value;
 
 use super::archive::Admin;
 use super::batches::{delete, enable_expiry, fill, token};
+use super::disk::table_bytes;
 use crate::bench::{Bench, say};
 use crate::dynamo::{Session, TABLE, ask};
 use crate::error::{Error, Result};
@@ -17,11 +20,13 @@ pub const FIGURE: Figure = Figure {
     name: "expiry",
     how: "A node on both cores gets a million items of about 130 bytes that expired at random times of the last month. Then TTL is switched \
           on, and the time is that until the last is deleted. At another node, 8 clients delete the same items by BatchWriteItem. A third \
-          node expires ten times as many. Each table is scanned afterwards, and must be empty.",
+          node expires ten times as many. The CPU is counted until the store has freed the disk. Each table is scanned afterwards, and must be empty.",
     run,
 };
 
 const MONTH_SECONDS: u64 = 30 * 24 * 60 * 60;
+const EMPTY_BYTES: f64 = 64e6;
+const FREED_WITHIN: Duration = Duration::from_secs(300);
 
 /// In seconds.
 struct Cost {
@@ -46,7 +51,8 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
 /// Fills the table of a new node, and measures one way to empty it.
 fn emptying(bench: &Bench, items: usize, empty: fn(&Server, usize) -> Result<()>) -> Result<Cost> {
     say(&format!("filling a table with {items} items"));
-    let node = bench.node_on_both(&bench.fresh("expiry"))?;
+    let data = bench.fresh("expiry");
+    let node = bench.node_on_both(&data)?;
     Session::open(node.address())?.create_table(TABLE)?;
     let now = clock::wall().as_secs();
     fill(&node, items, |number| {
@@ -58,6 +64,13 @@ fn emptying(bench: &Bench, items: usize, empty: fn(&Server, usize) -> Result<()>
     let began = clock::now();
     empty(&node, items)?;
     let wall = (clock::now() - began).as_secs_f64();
+    // A small table leaves all merges for later, and a large one only some.
+    let is_freed = || {
+        clock::wait_until(clock::now() + Duration::from_secs(1));
+        table_bytes(&data) < EMPTY_BYTES
+    };
+    let too_long = Error::TooLong { what: "freeing the disk", seconds: FREED_WITHIN.as_secs() };
+    clock::poll(FREED_WITHIN, is_freed).then_some(()).ok_or(too_long)?;
     let cpu = node.usage()?.since(&before).cpu.as_secs_f64();
     say(&format!("emptied in {wall:.1} s, with {cpu:.1} s of CPU"));
     must_be_empty(&node)?;

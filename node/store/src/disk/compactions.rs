@@ -1,7 +1,8 @@
 //! Begins the full compaction of a keyspace in which much is dead.
 //!
 //! Ordinary merges follow writes, and a deletion is small however much it hides. So a thread [estimates](super::estimate) the dead bytes of
-//! each keyspace that has changed. A full compaction writes all live bytes anew, so a busy keyspace waits for more dead ones than a calm one.
+//! each keyspace that has changed. A full compaction writes all live bytes anew, so a busy keyspace waits for more dead ones than a calm one,
+//! and for the end of a mass deletion.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, OnceLock, PoisonError};
@@ -138,12 +139,46 @@ struct Watch<'a> {
     /// What had been written when it was busy last, and when that was.
     written_when_busy: u64,
     busy_at: Instant,
+    trend: Trend,
+}
+
+/// Whether much is being deleted. A compaction would then rewrite what is about to go, and again after each third of it.
+#[derive(Default)]
+struct Trend {
+    /// The most live bytes since the keyspace last shrank, and when that was.
+    highest_live: u64,
+    shrank_at: Option<Instant>,
+}
+
+impl Trend {
+    /// It shrinks for so long after each fall that is beyond the error of an estimate.
+    fn is_shrinking(
+        &mut self,
+        FileBytes { live, dead }: FileBytes,
+        time: Duration,
+        now: Instant,
+    ) -> bool {
+        if live + (live + dead) / 16 < self.highest_live {
+            (self.highest_live, self.shrank_at) = (live, Some(now));
+        }
+        self.highest_live = self.highest_live.max(live);
+        self.shrank_at.is_some_and(|at| now < at + time)
+    }
 }
 
 impl<'a> Watch<'a> {
     fn new(store: &'a Store, id: u8, keyspace: &'a Keyspace) -> Self {
-        let samples = Samples::default();
-        Self { store, id, keyspace, samples, estimate: None, written_when_busy: 0, busy_at: now() }
+        let (samples, trend) = Default::default();
+        Self {
+            store,
+            id,
+            keyspace,
+            samples,
+            estimate: None,
+            written_when_busy: 0,
+            busy_at: now(),
+            trend,
+        }
     }
 
     fn look(&mut self, room: Room) -> Result<()> {
@@ -164,7 +199,12 @@ impl<'a> Watch<'a> {
         let estimate = self.estimate(if is_awaited { 0 } else { rests });
         let is_eager = self.is_calm() || room.is_short();
         let urgency = request.or(is_eager.then_some(Urgency::IfWorthwhile));
-        let is_due_at = |urgency| is_due(estimate.bytes, urgency, &store.options);
+        // Estimates are at most `calm_after` apart.
+        let is_shrinking =
+            self.trend.is_shrinking(estimate.bytes, 2 * store.options.calm_after, now());
+        let is_due_at = |urgency: Option<Urgency>| {
+            is_due(estimate.bytes, urgency, &store.options) && (urgency.is_some() || !is_shrinking)
+        };
         let obstacle = self.obstacle(store.compactions.live(id), room);
         let has_begun = is_due_at(urgency) && obstacle.is_none() && self.begin(estimate)?;
         let lasting = obstacle.clone().filter(|it| is_due_at(urgency) && self.is_lasting(it));
@@ -258,6 +298,20 @@ impl<'a> Watch<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_keyspace_shrinks_while_its_live_bytes_keep_falling() {
+        let (mut trend, began) = (Trend::default(), now());
+        let mut second = 0;
+        let is_shrinking = |live: u64| {
+            second += 1;
+            let bytes = FileBytes { live, dead: 1_600 - live };
+            trend.is_shrinking(bytes, Duration::from_secs(3), began + Duration::from_secs(second))
+        };
+        let found =
+            [1_500, 1_600, 1_510, 1_490, 1_420, 1_350, 1_300, 1_380, 1_300].map(is_shrinking);
+        assert_eq!(found, [false, false, false, true, true, true, true, true, false]);
+    }
 
     #[test]
     fn a_busy_keyspace_waits_for_more_dead_bytes_than_a_calm_one() {
