@@ -7,7 +7,9 @@ use std::sync::LazyLock;
 use stator_store::{Batch, Engine, FjallEngine, MemoryEngine, Options, Urgency};
 use tempfile::TempDir;
 
-use crate::support::{cases, compact, contents, image, put, store, tablet, tiny, tiny_store};
+use crate::support::{
+    cases, compact, contents, eventually, image, put, store, tablet, tiny, tiny_store,
+};
 
 /// SplitMix64.
 struct Random(u64);
@@ -120,9 +122,8 @@ fn files_of_what_is_deleted_go_though_nothing_else_happens() {
     let (dir, engine, mut log) = flushed();
     let before = table_files(dir.path());
     log.trim(&engine, 15_000);
-    log.give_back(&engine);
-    let freed = before.saturating_sub(table_files(dir.path())) >> 20;
-    assert!(freed >= 60, "{freed} of 150 MB are free");
+    let freed = || before.saturating_sub(table_files(dir.path())) >> 20;
+    assert!(eventually(|| freed() >= 60), "{} of 150 MB are free", freed());
     log.check(&engine);
 }
 
@@ -157,12 +158,12 @@ fn a_simulated_crash_after_a_drop_keeps_the_writes_before_it() {
     (0..20).for_each(|seed| assert_closed(&engine.crash(seed)));
 }
 
-/// Bytes of all files of tables.
+/// Bytes of all files of tables. One may go meanwhile.
 fn table_files(store: &Path) -> u64 {
     let entries = std::fs::read_dir(store).unwrap().map(|entry| entry.unwrap().path());
-    let bytes = entries.map(|path| match std::fs::metadata(&path).unwrap() {
-        folder if folder.is_dir() => table_files(&path),
-        file if store.ends_with("tables") => file.len(),
+    let bytes = entries.map(|path| match std::fs::metadata(&path) {
+        Ok(folder) if folder.is_dir() => table_files(&path),
+        Ok(file) if store.ends_with("tables") => file.len(),
         _ => 0,
     });
     bytes.sum()
