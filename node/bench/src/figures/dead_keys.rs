@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 use std::process::Command;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
@@ -30,21 +30,28 @@ const READS: usize = 1_000;
 const JOBS_OF_ROUND: usize = 10_000;
 /// What a write causes in the background is over by then.
 const REST: Duration = Duration::from_millis(3);
+/// A node closes a connection that is idle for two minutes.
+const LONGEST_IDLE: Duration = Duration::from_secs(60);
 const CLOCK_SOURCE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../e2e/clock/ahead.c");
 
 /// A node, and the CPU time of the reads that were measured at it.
 struct Reader {
     node: Server,
     session: Session,
+    asked_at: Instant,
     cpu: Duration,
 }
 
 impl Reader {
     fn new(node: Server) -> Result<Self> {
-        Ok(Self { session: Session::open(node.address())?, node, cpu: Duration::ZERO })
+        let session = Session::open(node.address())?;
+        Ok(Self { node, session, asked_at: clock::now(), cpu: Duration::ZERO })
     }
 
     fn ask(&mut self, operation: &'static str, members: &str) -> Result<Value> {
+        if std::mem::replace(&mut self.asked_at, clock::now()) + LONGEST_IDLE < clock::now() {
+            self.session = Session::open(self.node.address())?;
+        }
         ask(&mut self.session, operation, members)
     }
 
