@@ -1,7 +1,7 @@
 //! Which levels of a tree are merged next. Pure.
 //!
 //! Level 0 has the runs that were flushed, and each level below it one run. Level 5 may have a quarter of the bytes of level 6, and each
-//! above it a fifth of the next. A level that is due is merged as a whole into the next that has files, or that it fits.
+//! above it a third of the next. A level that is due is merged as a whole into the next that has files, or that it fits.
 
 use crate::disk::planted::Defect;
 
@@ -125,9 +125,11 @@ impl Tree {
         with_indexes(input.min(live.saturating_add(self.bytes() / 16)))
     }
 
-    /// Bytes that a level from 1 to 5 may have.
+    /// Bytes that a level from 1 to 5 may have. While a long merge holds one level, the level above outgrows its limit. Then the higher ones
+    /// grow with it: else each of their small merges would rewrite all of it.
     fn limit(&self, at: usize, largest_level: u64) -> u64 {
-        (at..LAST - 1).fold(self.level(LAST).bytes / 4, |next, _| next / 5).min(largest_level)
+        let above = |limit: u64, level: usize| limit.max(self.level(level).bytes) / 3;
+        (at + 1..LAST).rev().fold(self.level(LAST).bytes / 4, above).min(largest_level)
     }
 
     fn is_overfull(&self, at: usize, Limits { largest_level, .. }: Limits) -> bool {

@@ -187,3 +187,13 @@ fn a_level_0_that_is_always_due_keeps_no_lower_level_from_its_merge() {
     let times_written = model.written / (model.flushes * FLUSH_BYTES);
     assert!(times_written < 12 && largest < 2_000 * MB, "{times_written}, {largest}");
 }
+
+#[test]
+fn a_level_that_waits_for_a_long_merge_is_not_rewritten_for_each_small_one() {
+    let first_with = |level3: u64| {
+        let mut tree = tree([0, 0, 0, level3, 3_000, 3_000, 10_000]);
+        (5..=6).for_each(|at| tree.levels[at].is_locked = true);
+        first(&tree, AMPLE)
+    };
+    assert_eq!([900, 1_100].map(first_with), [None, Some((3, 4, Method::Rewrite))]);
+}
