@@ -3,6 +3,8 @@
 //! fjall can neither count nor bound what it skips, so a [read](reader) times its steps. A put may lie between the view of a read and its
 //! note. Hence a gap is first only *watched*: from then on each put cuts it. It is *trusted* once a later view has found it empty and slow,
 //! too. Each view has the trusted gaps of its own moment. Nothing is stored.
+//!
+//! The key behind a gap is looked up, which reads none of its old versions. If a range begins with such a key, its gap has no width.
 
 pub(super) mod reader;
 pub(super) mod span;
@@ -37,6 +39,12 @@ impl SortedGaps {
         first..self.0.partition_point(|gap| gap.span.start < span.end).max(first)
     }
 
+    /// As `places`, and with the gaps that end where the span begins, or begin where it ends.
+    fn places_touching(&self, span: &Span) -> Range<usize> {
+        let first = self.0.partition_point(|gap| gap.span.end < span.start);
+        first..self.0.partition_point(|gap| gap.span.start <= span.end)
+    }
+
     fn overlapping(&self, span: &Span) -> &[Arc<Gap>] {
         self.0.get(self.places(span)).unwrap_or_default()
     }
@@ -60,8 +68,7 @@ impl SortedGaps {
 
     /// Adds a gap, and joins it with those that it overlaps or touches.
     fn add(&mut self, mut new: Gap) {
-        let first = self.0.partition_point(|gap| gap.span.end < new.span.start);
-        let places = first..self.0.partition_point(|gap| gap.span.start <= new.span.end);
+        let places = self.places_touching(&new.span);
         for gap in self.0.get(places.clone()).unwrap_or_default() {
             new.span.start = new.span.start.min(gap.span.start.clone());
             new.span.end = new.span.end.max(gap.span.end.clone());
@@ -100,6 +107,16 @@ impl Known {
         let gaps = self.trusted.get(usize::from(keyspace))?.overlapping(span);
         let first = if direction == Direction::Forward { gaps.first() } else { gaps.last() };
         first.map(|gap| &gap.span)
+    }
+
+    /// Whether a read of this span begins right behind a trusted gap.
+    fn is_behind_gap(&self, keyspace: u8, span: &Span, direction: Direction) -> bool {
+        let Some(gaps) = self.trusted.get(usize::from(keyspace)) else { return false };
+        let touching = gaps.0.get(gaps.places_touching(span)).unwrap_or_default();
+        match direction {
+            Direction::Forward => touching.first().is_some_and(|gap| gap.span.end == span.start),
+            Direction::Backward => touching.last().is_some_and(|gap| gap.span.start == span.end),
+        }
     }
 }
 
@@ -162,17 +179,19 @@ impl Gaps {
         let mut state = self.lock();
         let number = state.known.watches;
         let Some(watched) = state.watched.get_mut(usize::from(keyspace)) else { return };
-        let overlapping = watched.overlapping(&span);
+        let places =
+            if span.is_empty() { watched.places_touching(&span) } else { watched.places(&span) };
+        let overlapping = watched.0.get(places.clone()).unwrap_or_default();
         let confirmed: Vec<_> = if Defect::GapTrustedAtOnce.is_armed() {
             vec![span]
         } else if overlapping.is_empty() {
             // Not joined with a neighbour, which would then be as new as this one.
-            watched.replace(watched.places(&span), vec![Gap { span, cost, number }]);
+            watched.replace(places, vec![Gap { span, cost, number }]);
             state.known.watches += 1;
             return;
         } else if overlapping.iter().all(|gap| gap.number < view.watches) {
             let confirmed = overlapping.iter().map(|gap| gap.span.intersection(&span)).collect();
-            watched.replace(watched.places(&span), Vec::new());
+            watched.replace(places, Vec::new());
             confirmed
         } else {
             // The watch stays as it is: among many readers, none would ever be later than the last one.

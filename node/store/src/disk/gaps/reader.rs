@@ -85,19 +85,23 @@ impl<'a> Reader<'a> {
             None => Some(self.unread.clone()),
         };
         self.open = None;
-        while let Some(span) = rest.filter(|span| !span.is_empty()) {
+        while let Some(mut span) = rest.filter(|span| !span.is_empty()) {
             self.has_sought = true;
             let Source { snapshot, known, id, keyspace, .. } = self.source;
+            if known.is_behind_gap(id, &span, direction)
+                && let Some(pair) = self.get_first(&mut span, direction)?
+            {
+                return Ok(Some(pair));
+            }
+            if span.is_empty() {
+                break;
+            }
             let (stretch, beyond) = match known.first_gap(id, &span, direction) {
                 None => (span, None),
                 Some(gap) => {
                     let stretch = span.before(gap, direction);
                     if stretch.is_empty() {
-                        let mut after = span.after(gap, direction);
-                        if let Some(pair) = self.get_first(&mut after, direction)? {
-                            return Ok(Some(pair));
-                        }
-                        rest = Some(after);
+                        rest = Some(span.after(gap, direction));
                         continue;
                     }
                     let beyond = span.after(&stretch, direction);
@@ -136,9 +140,7 @@ impl<'a> Reader<'a> {
     fn note(&self, found: Option<&[u8]>, direction: Direction, took: Duration) {
         let before = |key| self.unread.before(&Span::of_key(key), direction);
         let empty = found.map_or_else(|| self.unread.clone(), before);
-        if !empty.is_empty() {
-            self.source.gaps.note(self.source.known, self.source.id, empty, took);
-        }
+        self.source.gaps.note(self.source.known, self.source.id, empty, took);
     }
 }
 

@@ -86,6 +86,32 @@ fn the_planted_defects_of_gaps_are_found() {
     }
 }
 
+/// A Query that begins at an item does so, and so does each one of a partition that was split there for heat.
+#[test]
+fn a_slow_key_at_the_very_beginning_of_a_range_is_looked_up() {
+    let folder = tempfile::tempdir().unwrap();
+    let options = Options { slow_step: Duration::ZERO, ..Options::default() };
+    let engine = FjallEngine::open(folder.path(), options).unwrap();
+    for (keyspace, direction) in [(0, Direction::Forward), (1, Direction::Backward)] {
+        let (tablet, mut batch) =
+            (TabletId { keyspace, prefix: u64::MAX - u64::from(keyspace) }, Batch::new());
+        batch.put(tablet, b"hot", Vec::new());
+        engine.commit(batch).unwrap();
+        let range = Span::of_key(&[&tablet.prefix.to_be_bytes()[..], b"hot"].concat());
+        let is_looked_up_after_a_read = |_| {
+            let (view, hot) = (engine.snapshot().unwrap(), Bound::Included(&b"hot"[..]));
+            let mut entries = view.scan(tablet, hot, hot);
+            let found = match direction {
+                Direction::Forward => entries.next(),
+                Direction::Backward => entries.next_back(),
+            };
+            assert_eq!(&found.unwrap().unwrap().0[..], b"hot");
+            engine.store.gaps.known().is_behind_gap(keyspace, &range, direction)
+        };
+        assert_eq!([1, 2, 3].map(is_looked_up_after_a_read), [false, true, true]);
+    }
+}
+
 const SLOW: Duration = Duration::from_micros(20);
 
 fn span(start: u32, end: u32) -> Span {
