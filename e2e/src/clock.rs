@@ -7,11 +7,11 @@ use crate::site::Site;
 const SOURCE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/clock/ahead.c");
 
 impl Site {
-    /// Has the wall clock of processes that start from now on be so many seconds ahead.
+    /// Has the wall clock of processes that start from now on be so many seconds ahead, or behind if they are negative.
     ///
     /// # Panics
     /// If there is no compiler, or it complains.
-    pub fn set_clock_ahead(&mut self, seconds: u32) {
+    pub fn set_clock_ahead(&mut self, seconds: i64) {
         let library = self.path().join(format!("ahead-{seconds}.so"));
         let mut compile = Command::new("cc");
         compile.args([

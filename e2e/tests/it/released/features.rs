@@ -105,6 +105,14 @@ async fn open(folder: &Path) -> Cluster {
     cluster
 }
 
+/// How long ago the files in this folder were written.
+fn age(folder: &Path) -> Duration {
+    let copy = tempfile::tempdir().expect("a folder can be made");
+    pack::unpack(&folder.join("node-0.tar.gz"), copy.path());
+    let written = copy.path().join("IDENTITY").metadata().and_then(|about| about.modified());
+    written.expect("it has a time").elapsed().unwrap_or_default()
+}
+
 async fn assert_whole(cluster: &Cluster, items: u64) {
     for (table, key) in (0..items).map(|key| (COLD, key)).chain((0..ITEMS).map(|key| (THAWED, key)))
     {
@@ -127,8 +135,11 @@ async fn compressed_tables_vectors_and_triggers_of_a_release_are_whole_and_writt
     let folders: Vec<PathBuf> = folders.filter(|folder| folder.exists()).collect();
     assert!(!folders.is_empty(), "no release has them");
     for folder in folders {
-        let mut cluster = open(&folder).await;
-        assert_whole(&cluster, ITEMS).await;
+        // A stream keeps its records for a day, so the node first runs an hour after the release has written them.
+        let behind = age(&folder).saturating_sub(Duration::from_secs(3_600)).as_secs();
+        let mut cluster = Cluster::start(1).await;
+        cluster.site(0).set_clock_ahead(-behind.cast_signed());
+        continue_from(&folder, &mut cluster).await;
         let calls = Arc::<Mutex<String>>::default();
         let seen = Arc::clone(&calls);
         let service = Scripted::start(move |request| {
@@ -140,6 +151,10 @@ async fn compressed_tables_vectors_and_triggers_of_a_release_are_whole_and_writt
         let delivered = || calls.lock().unwrap().matches("INSERT").count() as u64;
         eventually("the records that waited", LIMIT, async || (delivered() == LATE).then_some(()))
             .await;
+        cluster.stop(0).await;
+        cluster.site(0).set_clock_ahead(0);
+        cluster.start_again(0).await;
+        assert_whole(&cluster, ITEMS).await;
 
         // New values share the old dictionary first, and then all get a new one.
         put(&cluster, COLD, ITEMS..ITEMS + LATE).await;
