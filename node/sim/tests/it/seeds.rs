@@ -12,7 +12,7 @@ use crate::{number, seeds_of_shard};
 /// Seeds of every day.
 const SEEDS: u64 = 1_500;
 
-fn add(sum: &mut Summary, one: &Summary) {
+pub(crate) fn add(sum: &mut Summary, one: &Summary) {
     sum.steps += one.steps;
     sum.millis += one.millis;
     sum.answered += one.answered;
@@ -51,7 +51,7 @@ fn add(sum: &mut Summary, one: &Summary) {
 }
 
 /// Makes the runs of these plans: see [`sum_of`].
-pub(crate) fn run_all(cases: u64, plan: fn(u64) -> Plan) -> Summary {
+pub(crate) fn run_all(cases: u64, plan: impl Fn(u64) -> Plan + Sync) -> Summary {
     sum_of(cases, |seed| run(&plan(seed)), |sum, one| add(sum, &one))
 }
 
