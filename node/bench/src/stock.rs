@@ -127,8 +127,16 @@ impl Work for Fill<'_> {
 /// # Errors
 /// If it is gone.
 pub fn settle(pid: u32) -> Result<()> {
+    settle_within(pid, SETTLE_LIMIT)
+}
+
+/// Like [`settle`], with another limit.
+///
+/// # Errors
+/// As there.
+pub fn settle_within(pid: u32, limit: Duration) -> Result<()> {
     let step = Duration::from_millis(500);
-    let deadline = clock::now() + SETTLE_LIMIT;
+    let deadline = clock::now() + limit;
     let mut before = Usage::of(pid)?;
     while clock::now() < deadline {
         clock::wait_until(clock::now() + step);

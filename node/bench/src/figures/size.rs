@@ -26,20 +26,27 @@ pub const FIGURE: Figure = Figure {
     name: "size",
     how: "Two nodes with the memory settings of a pod of 1 GiB have 2 and 20 million items of 1 KB in one table. The disk of the larger is \
           looked at twice a second while it is filled, and after 3 s of rest. The cost of a write is that of the whole load, with its merges. \
-          In turns, 32 connections get 1,000 random items, whose blocks fit the cache, get any, and query any. Last, each node takes as many \
-          new items, and is killed and started again.",
+          In 16 turns, 32 connections get 1,000 random items, whose blocks fit the cache, get any, and query any. A Query seeks in each run of \
+          files, and their number goes round with the writes. So before each turn over all items, a node takes new ones for about one run. \
+          Last, each node takes as many new items, and is killed and started again.",
     run,
 };
 
 const TIMES: u64 = 10;
 const CONNECTIONS: usize = 32;
 const CACHED: u64 = 1_000;
+/// About as many items as make one run of level 0. That level is merged at eight runs, so [`TURNS`] see each number twice.
+const ITEMS_OF_RUN: u64 = 7_000;
+const TURNS: u64 = 16;
+const LONGEST_MERGE: Duration = Duration::from_secs(600);
 const REST: Duration = Duration::from_secs(3);
 
 /// A cluster of one node, with items.
 struct Filled {
     cluster: Cluster,
     items: u64,
+    /// Those that came after the load, and are not read.
+    later_items: u64,
     /// The CPU time of an item of the load.
     write_micros: f64,
     /// The most bytes that it took, and those at rest.
@@ -50,28 +57,21 @@ struct Filled {
 fn run(bench: &Bench) -> Result<Vec<Row>> {
     let fewer = bench.scale.choose(50_000, 2_000_000, 2_000_000);
     let (mut small, mut large) = (fill(bench, fewer)?, fill(bench, TIMES * fewer)?);
-    let nodes @ [small_node, large_node] = [small.cluster.first()?, large.cluster.first()?];
-    let scans = scan_micros(large_node)? / scan_micros(small_node)?;
-    let random = |keys: Option<u64>, is_query| {
-        [small.items, large.items].map(|items| Random {
-            items,
-            keys: keys.unwrap_or(items),
-            is_query,
-        })
-    };
-    let writes = large.write_micros / small.write_micros;
+    let scans = scan_micros(large.cluster.first()?)? / scan_micros(small.cluster.first()?)?;
+    let mut turns = |reads| read_in_turns(bench, &mut small, &mut large, reads);
+    let cached = turns(Reads::CachedGets)?;
+    let gets = turns(Reads::Gets)?;
+    let queries = turns(Reads::Queries)?;
     let mut rows = vec![
-        Row::single("CPU of a write, larger / smaller", "x", Basis::Cpu, writes)
-            .held_to(Goal::at_most(1.3, 1.6))
-            .noted(format!("{:.1} and {:.1} us", small.write_micros, large.write_micros)),
-        compare(bench, nodes, "GetItem in the cache", random(Some(CACHED), false))?.shown(),
-        compare(bench, nodes, "GetItem of any item", random(None, false))?
-            .held_to(Goal::at_most(1.3, 1.8)),
-        compare(bench, nodes, "Query of any item", random(None, true))?
-            .held_to(Goal::at_most(1.3, 1.8)),
+        ratio("CPU of a write, larger / smaller", large.write_micros, small.write_micros)
+            .held_to(Goal::at_most(1.3, 1.6)),
+        cached.means("GetItem in the cache").shown(),
+        gets.means("GetItem of any item").held_to(Goal::at_most(1.3, 1.8)),
+        queries.means("Query of any item").held_to(Goal::at_most(1.3, 1.8)),
+        queries.extremes().shown(),
         Row::single("CPU of a scanned item, larger / smaller", "x", Basis::Cpu, scans).shown(),
     ];
-    let memory = resident(large_node.pid())? as f64 / Layout::POD_CACHES as f64;
+    let memory = resident(large.cluster.first()?.pid())? as f64 / Layout::POD_CACHES as f64;
     let (short, long) = (start_seconds(bench, &mut small)?, start_seconds(bench, &mut large)?);
     let share = |bytes: u64| bytes as f64 / (large.items * ITEM_BYTES) as f64;
     rows.extend([
@@ -107,23 +107,22 @@ fn fill(bench: &Bench, items: u64) -> Result<Filled> {
     let write_micros = node.usage()?.since(&before).micros_each(items);
     clock::wait_until(clock::now() + REST);
     let rest = bytes_on_disk(&data);
-    Ok(Filled { cluster, items, write_micros, peak: peak.max(rest), rest })
+    Ok(Filled { cluster, items, later_items: 0, write_micros, peak: peak.max(rest), rest })
 }
 
 /// The median of some starts, each after writes and a kill: it depends on how much the journals have.
 fn start_seconds(bench: &Bench, filled: &mut Filled) -> Result<f64> {
-    let Filled { cluster, items, .. } = filled;
     let (mut seconds, puts) = (Vec::new(), bench.scale.choose(5_000, 20_000, 20_000));
-    for turn in 0..bench.scale.pairs() as u64 {
-        let mut fleet = Fleet::open(cluster.first()?.address(), CONNECTIONS, *items + turn * puts)?;
-        fleet.closed(Until::Requests(puts), &NewItems)?;
+    for _ in 0..bench.scale.pairs() {
+        filled.put_new_items(puts)?;
+        let cluster = &mut filled.cluster;
         cluster.kill()?;
         let began = clock::now();
         bench.cores.on_both(|| cluster.start())?;
         Session::open(cluster.first()?.address())?.list_tables()?;
         seconds.push((clock::now() - began).as_secs_f64());
     }
-    cluster.kill().map(|()| median(&seconds))
+    filled.cluster.kill().map(|()| median(&seconds))
 }
 
 /// Files that go meanwhile do not count.
@@ -140,21 +139,75 @@ fn scan_micros(node: &Server) -> Result<f64> {
     Ok(node.usage()?.since(&before).micros_each(items))
 }
 
-fn compare<W: Work>(bench: &Bench, nodes: [&Server; 2], what: &str, work: [W; 2]) -> Result<Row> {
-    let turn = Until::Requests(bench.scale.choose(10_000, 30_000, 100_000));
-    let mut sums = [0.0; 2];
-    let open = |(node, work)| Side::open(node, CONNECTIONS, 1 << 32, work);
-    let mut sides = nodes.into_iter().zip(work).map(open).collect::<Result<Vec<_>>>()?;
-    for _ in 0..bench.scale.pairs() {
-        for (side, sum) in sides.iter_mut().zip(&mut sums) {
-            *sum += side.turn(turn)?.micros;
-        }
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reads {
+    CachedGets,
+    Gets,
+    Queries,
+}
+
+/// CPU time of a request in each turn, in microseconds.
+#[derive(Default)]
+struct Costs {
+    small: Vec<f64>,
+    large: Vec<f64>,
+}
+
+impl Costs {
+    fn means(&self, what: &str) -> Row {
+        let mean = |turns: &[f64]| turns.iter().sum::<f64>() / turns.len() as f64;
+        ratio(format!("CPU of a {what}, larger / smaller"), mean(&self.large), mean(&self.small))
     }
-    let [small, large] = sums.map(|sum| sum / bench.scale.pairs() as f64);
-    let note = format!("{small:.1} and {large:.1} us");
-    say(&format!("{what}: {note}"));
-    Ok(Row::single(format!("CPU of a {what}, larger / smaller"), "x", Basis::Cpu, large / small)
-        .noted(note))
+
+    /// A table that is no longer written keeps the runs that it has.
+    fn extremes(&self) -> Row {
+        let dearest = self.large.iter().copied().fold(0.0, f64::max);
+        let cheapest = self.small.iter().copied().fold(f64::INFINITY, f64::min);
+        ratio("the same, dearest turn of the larger / cheapest of the smaller", dearest, cheapest)
+    }
+}
+
+fn ratio(what: impl Into<String>, large: f64, small: f64) -> Row {
+    Row::single(what, "x", Basis::Cpu, large / small).noted(format!("{small:.1} and {large:.1} us"))
+}
+
+fn read_in_turns(
+    bench: &Bench,
+    small: &mut Filled,
+    large: &mut Filled,
+    reads: Reads,
+) -> Result<Costs> {
+    let requests = bench.scale.choose(2_000, 15_000, 50_000);
+    let mut costs = Costs::default();
+    for turn in 0..bench.scale.choose(3, TURNS, TURNS) {
+        // No kind of reads gets the items that another has brought into the cache.
+        let first = (reads as u64 * TURNS + turn) * requests;
+        costs.small.push(small.read(reads, first, requests)?);
+        costs.large.push(large.read(reads, first, requests)?);
+    }
+    say(&format!("us in each turn: {:.0?} and {:.0?}", costs.small, costs.large));
+    Ok(costs)
+}
+
+impl Filled {
+    fn put_new_items(&mut self, count: u64) -> Result<()> {
+        let first = self.items + self.later_items;
+        self.later_items += count;
+        let mut fleet = Fleet::open(self.cluster.first()?.address(), CONNECTIONS, first)?;
+        fleet.closed(Until::Requests(count), &NewItems).map(drop)
+    }
+
+    /// One turn of so many requests, from the number `first` on. Returns the CPU time of one, in microseconds.
+    fn read(&mut self, reads: Reads, first: u64, requests: u64) -> Result<f64> {
+        let keys = if reads == Reads::CachedGets { CACHED } else { self.items };
+        if reads != Reads::CachedGets {
+            self.put_new_items(ITEMS_OF_RUN)?;
+        }
+        let node = self.cluster.first()?;
+        stock::settle_within(node.pid(), LONGEST_MERGE)?;
+        let work = Random { items: self.items, keys, is_query: reads == Reads::Queries };
+        Ok(Side::open(node, CONNECTIONS, first, work)?.turn(Until::Requests(requests))?.micros)
+    }
 }
 
 /// GetItem or Query of so many `keys` among all `items`, in no order.
