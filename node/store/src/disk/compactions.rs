@@ -14,7 +14,7 @@ use stator_model::TabletId;
 
 use super::estimate::{LiveBytes, Samples};
 use super::merges::rule::{LAST, RUNS};
-use super::merges::tree_of;
+use super::merges::{reserved, tree_of};
 use super::room::Room;
 use super::{Options, Store, now, reclaim};
 use crate::{FileBytes, KEYSPACES, KeyspaceUsage, Obstacle, Result, Urgency};
@@ -270,7 +270,7 @@ impl<'a> Watch<'a> {
 
     /// Room may come with the end of a merge.
     fn is_lasting(&self, obstacle: &Obstacle) -> bool {
-        matches!(obstacle, Obstacle::Damage(_)) || self.store.merges.reserved().bytes == 0
+        matches!(obstacle, Obstacle::Damage(_)) || reserved(self.store).bytes == 0
     }
 
     /// `false` if it is to be tried again.

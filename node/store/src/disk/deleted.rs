@@ -82,6 +82,11 @@ impl Deleted {
         has_changed
     }
 
+    /// What is left to cut.
+    pub(super) fn nameless_bytes(&self) -> u64 {
+        self.nameless.iter().map(|(_, length)| length).sum()
+    }
+
     /// Frees some bytes. Returns whether there were any.
     pub(super) fn step(&mut self) -> bool {
         let Some((file, length)) = self.nameless.pop() else { return false };

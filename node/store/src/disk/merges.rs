@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use fjall::{AbstractTree as _, Keyspace};
 use lsm_tree::compaction::{CompactionStrategy, Leveled, MoveDown, PullDown};
 
-use self::rule::{Compaction, LAST, Level, Merge, Method, Tree};
+use self::rule::{Compaction, LAST, Level, Merge, Method, Tree, with_indexes};
 use super::estimate::LiveBytes;
 use super::planted::Defect;
 use super::room::Room;
@@ -60,7 +60,9 @@ pub(super) struct Running {
     merge: Merge,
     /// Whether it takes the full compaction of its keyspace a level down.
     is_of_compaction: bool,
+    /// Those of both levels, and what it would write for all of them. A step takes only a part.
     values: u64,
+    bytes: u64,
     /// How many of them it has read.
     pub(super) merged: AtomicU64,
 }
@@ -74,12 +76,12 @@ impl Running {
 
     fn written(&self) -> u64 {
         let MergeProgress { done, total, .. } = self.progress();
-        let written = u128::from(self.merge.room) * u128::from(done) / u128::from(total.max(1));
-        u64::try_from(written).unwrap_or(self.merge.room)
+        let written = u128::from(self.bytes) * u128::from(done) / u128::from(total.max(1));
+        u64::try_from(written).unwrap_or(u64::MAX).min(self.merge.room)
     }
 }
 
-/// Bytes of the disk that the running merges have claimed, and have written of that.
+/// Bytes of the disk that merges have claimed, and have written of that.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Reserved {
     pub(super) bytes: u64,
@@ -117,7 +119,7 @@ impl Merges {
         self.with(keyspace, |activity| activity.running.iter().map(|it| it.progress()).collect())
     }
 
-    pub(super) fn reserved(&self) -> Reserved {
+    fn reserved(&self) -> Reserved {
         let mut reserved = Reserved::default();
         for running in lock(&self.activities).iter().flat_map(|activity| &activity.running) {
             reserved.bytes += running.merge.room;
@@ -171,6 +173,13 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// The room of a merge stays claimed, and written, until the files that it has replaced are freed.
+pub(super) fn reserved(store: &Store) -> Reserved {
+    let Reserved { bytes, written } = store.merges.reserved();
+    let unfreed = if Defect::RoomReservedTwice.is_armed() { 0 } else { store.graveyard.unfreed() };
+    Reserved { bytes: bytes + unfreed, written: written + unfreed }
+}
+
 /// The levels of a keyspace. Those with a damaged file are locked.
 pub(super) fn tree_of(store: &Store, keyspace: &Keyspace) -> Tree {
     let (version, mut tree) = (keyspace.tree.current_version(), Tree::default());
@@ -197,7 +206,7 @@ pub(super) fn run(store: &Store, role: Role) -> Result<()> {
 
 fn choose(store: &Store, role: Role) -> Result<Option<Arc<Running>>> {
     let mut first = lock(&store.merges.choosing);
-    let limits = Room::measure(store).limits(store.merges.reserved());
+    let limits = Room::measure(store).limits(reserved(store));
     let mut best: Option<(usize, Running)> = None;
     for id in (*first..KEYSPACES).chain(0..*first) {
         let Some(tree) = tree_to_merge(store, id)? else { continue };
@@ -245,7 +254,9 @@ fn running(keyspace: &Keyspace, id: u8, merge: Merge, tree: &Tree) -> Running {
     let values = tables.map(|it| it.metadata.item_count.saturating_sub(it.tombstone_count())).sum();
     let is_whole = !matches!(merge.method, Method::Step { .. });
     let is_of_compaction = is_whole && tree.compacted_level() == Some(merge.from);
-    Running { keyspace: id, merge, is_of_compaction, values, merged: AtomicU64::new(0) }
+    let both_levels = tree.level(merge.from).bytes + tree.level(merge.to).bytes;
+    let bytes = if is_whole { merge.room } else { with_indexes(both_levels) };
+    Running { keyspace: id, merge, is_of_compaction, values, bytes, merged: AtomicU64::new(0) }
 }
 
 fn strategy(Merge { from, to, method, .. }: Merge) -> Arc<dyn CompactionStrategy> {
@@ -275,6 +286,8 @@ fn carry_out(store: &Store, running: &Arc<Running>) -> Result<()> {
     })?;
     let upper_files = before.level(merge.from).map(|level| level.table_count());
     let has_taken_nothing = keyspace.tree.level_table_count(merge.from) == upper_files;
+    // IMPORTANT: while the merge still counts as running. Else its room would be reserved anew, and new data refused.
+    reclaim::keep_until_unread(store, id, before, running.written());
     store.merges.with(id, |activity| {
         activity.running.retain(|other| !Arc::ptr_eq(other, running));
         if running.is_of_compaction && has_merged {
@@ -285,7 +298,6 @@ fn carry_out(store: &Store, running: &Arc<Running>) -> Result<()> {
             activity.no_steps_until = Some(now() + STEP_PAUSE);
         }
     });
-    reclaim::keep_until_unread(store, id, before);
     store.merges.wake();
     if running.is_of_compaction && merge.to == LAST {
         store.compactions.wake();

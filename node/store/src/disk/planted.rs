@@ -13,6 +13,8 @@ pub(super) enum Defect {
     Level0Moved,
     /// A merge begins whatever room there is.
     RoomIgnored,
+    /// The room of a merge is reserved anew while the files that it has replaced still take it.
+    RoomReservedTwice,
     /// Files are dropped while their keyspace is merged.
     DropBesideMerge,
     /// A batch that ends in a deletion has no marker.

@@ -30,6 +30,7 @@
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -68,9 +69,28 @@ pub(super) struct Graveyard {
     graves: Mutex<Vec<Grave>>,
     /// Locked until files are deleted, which a merge must not wait for.
     burying: Mutex<()>,
+    /// Bytes of the graves, of the `buried` ones, and of the files that are being [cut](super::deleted).
+    unfreed: AtomicU64,
+    /// Bytes of the graves that have gone since the last look for files to cut.
+    buried: AtomicU64,
 }
 
 impl Graveyard {
+    /// Bytes of the disk that come back within seconds.
+    pub(super) fn unfreed(&self) -> u64 {
+        self.unfreed.load(Ordering::SeqCst)
+    }
+
+    /// `look` finds the files that have lost their names, and returns the bytes that are left to cut. These count in place of the graves
+    /// that have gone, and of the `counted` ones of the last call.
+    pub(super) fn count_nameless(&self, counted: u64, look: impl FnOnce() -> u64) -> u64 {
+        let buried = self.buried.swap(0, Ordering::SeqCst);
+        let nameless = look();
+        self.unfreed.fetch_add(nameless, Ordering::SeqCst);
+        self.unfreed.fetch_sub(counted + buried, Ordering::SeqCst);
+        nameless
+    }
+
     fn lock(&self) -> MutexGuard<'_, Vec<Grave>> {
         self.graves.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -80,6 +100,8 @@ struct Grave {
     keyspace: u8,
     /// Versions older than this sequence number refer to the files.
     until: SeqNo,
+    /// What comes back with the files, at least.
+    bytes: u64,
     /// The version before, which refers to the files too.
     _version: Box<dyn Any + Send>,
 }
@@ -281,17 +303,18 @@ pub(super) fn drop_ranges(
             store.written(keyspace.tree.drop_range(range.clone()).map_err(fjall::Error::from))?;
             store.gaps.forget(id, &Span::between(range));
         }
-        keep_until_unread(store, id, before);
+        keep_until_unread(store, id, before, 0);
         Ok(())
     };
     store.pace.hurry(|| store.merges.without_merges(id, drop_found)).unwrap_or(Ok(()))
 }
 
-/// Keeps a version that has just been replaced until [`bury`] finds that no read needs it.
-pub(super) fn keep_until_unread(store: &Store, keyspace: u8, version: impl Any + Send) {
+/// Keeps a version that has just been replaced until [`bury`] finds that no read needs it. At least so many `bytes` come back then.
+pub(super) fn keep_until_unread(store: &Store, keyspace: u8, version: impl Any + Send, bytes: u64) {
     // The number that the new version took is below the one that comes next.
     let until = store.db.supervisor.snapshot_tracker.get().saturating_sub(1);
-    store.graveyard.lock().push(Grave { keyspace, until, _version: Box::new(version) });
+    store.graveyard.unfreed.fetch_add(bytes, Ordering::SeqCst);
+    store.graveyard.lock().push(Grave { keyspace, until, bytes, _version: Box::new(version) });
 }
 
 /// Whether a table holds keys under this prefix and no others.
@@ -325,7 +348,7 @@ pub(super) fn retire(store: &Store, id: u8) -> Result<()> {
     let has_grave = store.graveyard.lock().iter().any(|grave| grave.keyspace == id);
     if !has_grave && keyspace.tree.version_free_list_len() > 0 {
         let oldest = keyspace.tree.get_version_history_lock().get_version_for_snapshot(0);
-        keep_until_unread(store, id, oldest);
+        keep_until_unread(store, id, oldest, 0);
     }
     Ok(())
 }
@@ -360,6 +383,8 @@ pub(super) fn bury(store: &Store) -> Result<()> {
         let freed = versions.maintenance(keyspace.path(), safe);
         store.written(freed.map_err(fjall::Error::from))?;
     }
+    let bytes = cold.into_iter().map(|grave| grave.bytes).sum();
+    store.graveyard.buried.fetch_add(bytes, Ordering::SeqCst);
     Ok(())
 }
 

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::Store;
 use super::merges::rule::Limits;
-use super::merges::{Reserved, tree_of};
+use super::merges::{Reserved, reserved, tree_of};
 use super::open::JOURNAL_BYTES;
 
 /// What the Raft log may need of the same disk, at most.
@@ -37,14 +37,14 @@ pub(super) fn update(store: &Store, journals: u64) {
 
 /// See [`crate::Engine::needed_room`]. What a merge has written is no longer free, and no longer needed.
 pub(super) fn needed(store: &Store) -> u64 {
-    let Reserved { bytes, written } = store.merges.reserved();
+    let Reserved { bytes, written } = reserved(store);
     let merges = store.needs.merges.load(Ordering::Relaxed).max(bytes);
     for_journals_and_flushes(store) + (merges - written)
 }
 
 /// What merges have taken beyond the reserve.
 pub(super) fn borrowed(store: &Store) -> u64 {
-    store.merges.reserved().bytes.saturating_sub(store.needs.merges.load(Ordering::Relaxed))
+    reserved(store).bytes.saturating_sub(store.needs.merges.load(Ordering::Relaxed))
 }
 
 /// Memtables become tables, which are merged in their turn.
@@ -106,7 +106,55 @@ impl Room {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
+    use stator_model::TabletId;
+
     use super::*;
+    use crate::disk::merges::rule::RUNS;
+    use crate::disk::planted::Defect;
+    use crate::disk::reclaim::flush;
+    use crate::{Batch, Engine as _, FjallEngine, Options};
+
+    fn wait_until(what: &str, condition: impl Fn() -> bool) {
+        let holds = |_| {
+            std::thread::park_timeout(Duration::from_millis(10));
+            condition()
+        };
+        assert!((0..6_000).any(holds), "{what}");
+    }
+
+    fn merge_beside_a_read() {
+        let folder = tempfile::tempdir().unwrap();
+        let engine = FjallEngine::open(folder.path(), Options::default()).unwrap();
+        let (store, tablet) = (&engine.store, TabletId { keyspace: 0, prefix: 1 << 32 });
+        let read = engine.snapshot().unwrap();
+        for _ in 0..3 * RUNS {
+            let mut batch = Batch::new();
+            for _ in 0..100 {
+                let value: Vec<_> = (0..1_000).map(|_| fastrand::u8(..)).collect();
+                batch.put(tablet, &fastrand::u64(..).to_be_bytes(), value);
+            }
+            engine.commit(batch).unwrap();
+            flush(store, store.keyspace(0).unwrap()).unwrap();
+        }
+        let has_rest = || {
+            let runs = engine.usage().unwrap().l0_runs;
+            runs < RUNS && store.merges.progress(0).is_empty()
+        };
+        wait_until("merges end", has_rest);
+        let tables = engine.usage().unwrap().tables;
+        let for_merges = || needed(store).saturating_sub(for_journals_and_flushes(store));
+        assert!(for_merges() < tables / 2, "{} of {tables} bytes", for_merges());
+        drop(read);
+        wait_until("old files go", || store.graveyard.unfreed() == 0 && for_merges() > tables / 2);
+    }
+
+    #[test]
+    fn the_room_of_a_merge_is_reserved_anew_only_when_its_old_files_are_gone() {
+        merge_beside_a_read();
+        Defect::RoomReservedTwice.assert_found(merge_beside_a_read);
+    }
 
     #[test]
     fn a_long_merge_gets_the_reserve_and_never_all_that_is_free() {

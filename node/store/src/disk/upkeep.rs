@@ -21,15 +21,19 @@ const LOOKS_TO_WAKE: u64 = 20;
 /// Runs until the store is closed.
 pub(super) fn run(store: &Store, mut deleted: Deleted) -> Result<()> {
     let (mut seqno, mut memtables) = (store.db.seqno(), Memtables::default());
+    let mut nameless = 0;
     for look in (0..).take_while(|_| store.is_open()) {
         // Flushes and merges take sequence numbers, too.
         let has_changed = std::mem::replace(&mut seqno, store.db.seqno()) != seqno;
         let runs = store.keyspaces.iter().map(|keyspace| keyspace.tree.l0_run_count()).max();
         store.pace.set(runs.filter(|_| has_changed));
-        let has_new_files = deleted.look(&store.keyspaces);
-        if has_new_files || look % LOOKS_TO_WAKE == 0 {
-            store.merges.wake();
-        }
+        nameless = store.graveyard.count_nameless(nameless, || {
+            let has_new_files = deleted.look(&store.keyspaces);
+            if has_new_files || look % LOOKS_TO_WAKE == 0 {
+                store.merges.wake();
+            }
+            deleted.nameless_bytes()
+        });
         memtables.look(&store.keyspaces);
         // While writes wait for memory, no commit does this.
         store.relieve_memory()?;

@@ -200,7 +200,7 @@ impl Tree {
 }
 
 /// fjall counts a file without its index and its filter.
-const fn with_indexes(bytes: u64) -> u64 {
+pub(super) const fn with_indexes(bytes: u64) -> u64 {
     bytes.saturating_add(bytes / 16)
 }
 

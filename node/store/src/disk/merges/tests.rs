@@ -92,7 +92,8 @@ fn drop_beside_a_long_merge() {
     let merges = Merges::default();
     let merge = Merge { from: 5, to: 6, method: Method::Rewrite, room: 2 * SHORT_MERGE_BYTES };
     let merged = AtomicU64::new(0);
-    let running = Running { keyspace: 3, merge, is_of_compaction: false, values: 1, merged };
+    let running =
+        Running { keyspace: 3, merge, is_of_compaction: false, values: 1, bytes: 1, merged };
     merges.with(3, |activity| activity.running.push(Arc::new(running)));
     let drops = [3, 4].map(|id| merges.without_merges(id, || merges.with(id, |it| it.drops)));
     assert_eq!(drops, [None, Some(1)]);
@@ -102,4 +103,14 @@ fn drop_beside_a_long_merge() {
 fn files_are_not_dropped_beside_a_merge_of_their_keyspace() {
     drop_beside_a_long_merge();
     Defect::DropBesideMerge.assert_found(drop_beside_a_long_merge);
+}
+
+#[test]
+fn a_step_has_written_the_bytes_of_the_values_that_it_has_read() {
+    let merge = Merge { from: 5, to: 6, method: Method::Step { file_bytes: 10 }, room: 1_000 };
+    let written = [0, 5, 10, 11].map(AtomicU64::new).map(|merged| {
+        Running { keyspace: 0, merge, is_of_compaction: false, values: 100, bytes: 10_000, merged }
+            .written()
+    });
+    assert_eq!(written, [0, 500, 1_000, 1_000]);
 }
