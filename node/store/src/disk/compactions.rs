@@ -195,9 +195,9 @@ impl<'a> Watch<'a> {
             report.is_compacting |= report.request.is_some();
             (report.request.take(), report.is_compacting)
         });
-        let rests = if room.is_short() { SHORT_RESTS } else { RESTS };
+        let rests = if room.is_short_of(self.keyspace.disk_space()) { SHORT_RESTS } else { RESTS };
         let estimate = self.estimate(if is_awaited { 0 } else { rests });
-        let is_eager = self.is_calm() || room.is_short();
+        let is_eager = self.is_calm() || room.is_short_of(estimate.bytes.dead);
         let urgency = request.or(is_eager.then_some(Urgency::IfWorthwhile));
         // Estimates are at most `calm_after` apart.
         let is_shrinking =

@@ -9,6 +9,7 @@ use super::Store;
 use super::merges::rule::Limits;
 use super::merges::{Reserved, reserved, tree_of};
 use super::open::JOURNAL_BYTES;
+use crate::KEYSPACES;
 
 /// What the Raft log may need of the same disk, at most.
 const FOR_LOG: u64 = 128 << 20;
@@ -77,9 +78,19 @@ impl Room {
         }
     }
 
-    /// Whether less than a quarter of the disk is left for new data. From here on room is worth more than the work of merges.
-    pub(super) const fn is_short(self) -> bool {
-        self.free.saturating_sub(self.beside_merges + self.for_merges) < self.disk / 4
+    /// What is left for new data.
+    const fn left(self) -> u64 {
+        self.free.saturating_sub(self.beside_merges + self.for_merges)
+    }
+
+    const fn is_short(self) -> bool {
+        self.left() < self.disk / 4
+    }
+
+    /// Whether so many bytes of one keyspace are worth more than the work of merges. On a disk that others have filled, a quarter may be
+    /// far more than the store has. Those that all keyspaces keep for this reason are less than a quarter of what is left.
+    pub(super) const fn is_short_of(self, bytes: u64) -> bool {
+        self.is_short() && bytes >= self.left() / (4 * KEYSPACES as u64)
     }
 
     /// What a long merge may write. Beyond the reserve it leaves half of the room to new data, unless that is refused already.
@@ -161,7 +172,8 @@ mod tests {
         let room = |free| Room { free, disk: 10_000, beside_merges: 400, for_merges: 1_000 };
         let allowed = [8_400, 2_000, 1_400, 1_399, 100].map(|free| room(free).for_long_merge());
         assert_eq!(allowed, [4_000, 1_000, 1_000, 1_199, 0]);
-        assert_eq!([3_900, 3_899].map(|free| room(free).is_short()), [false, true]);
+        assert_eq!([3_900, 3_899].map(|free| room(free).is_short_of(1_000)), [false, true]);
+        assert_eq!([9, 10].map(|bytes| room(2_040).is_short_of(bytes)), [false, true]);
         let limits = room(8_400).limits(Reserved { bytes: 3_000, written: 500 });
         assert_eq!((limits.urgent_room, limits.deeper_room), (5_700, 1_500));
     }
