@@ -139,8 +139,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let engine = FjallEngine::open(folder.path(), Options::default()).unwrap();
         let (store, tablet) = (&engine.store, TabletId { keyspace: 0, prefix: 1 << 32 });
-        let read = engine.snapshot().unwrap();
-        for _ in 0..3 * RUNS {
+        let add_run = |_| {
             let mut batch = Batch::new();
             for _ in 0..100 {
                 let value: Vec<_> = (0..1_000).map(|_| fastrand::u8(..)).collect();
@@ -148,7 +147,11 @@ mod tests {
             }
             engine.commit(batch).unwrap();
             flush(store, store.keyspace(0).unwrap()).unwrap();
-        }
+        };
+        // A read of an empty store holds no version.
+        add_run(0);
+        let read = engine.snapshot().unwrap();
+        (1..3 * RUNS).for_each(add_run);
         let has_rest = || {
             let runs = engine.usage().unwrap().l0_runs;
             runs < RUNS && store.merges.progress(0).is_empty()
