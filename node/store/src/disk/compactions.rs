@@ -1,4 +1,4 @@
-//! Begins the full compaction of a keyspace in which much is dead.
+//! Begins the full compaction of a keyspace in which much is dead, or which a load has left with large upper levels.
 //!
 //! Ordinary merges follow writes, and a deletion is small however much it hides. So a thread [estimates](super::estimate) the dead bytes of
 //! each keyspace that has changed. A full compaction writes all live bytes anew, so a busy keyspace waits for more dead ones than a calm one,
@@ -197,7 +197,8 @@ impl<'a> Watch<'a> {
         });
         let rests = if room.is_short_of(self.keyspace.disk_space()) { SHORT_RESTS } else { RESTS };
         let estimate = self.estimate(if is_awaited { 0 } else { rests });
-        let is_eager = self.is_calm() || room.is_short_of(estimate.bytes.dead);
+        let is_calm = self.is_calm();
+        let is_eager = is_calm || room.is_short_of(estimate.bytes.dead);
         let urgency = request.or(is_eager.then_some(Urgency::IfWorthwhile));
         // Estimates are at most `calm_after` apart.
         let is_shrinking =
@@ -206,7 +207,8 @@ impl<'a> Watch<'a> {
             is_due(estimate.bytes, urgency, &store.options) && (urgency.is_some() || !is_shrinking)
         };
         let obstacle = self.obstacle(store.compactions.live(id), room);
-        let has_begun = is_due_at(urgency) && obstacle.is_none() && self.begin(estimate)?;
+        let is_wanted = is_due_at(urgency) || (is_calm && self.stays_scattered());
+        let has_begun = is_wanted && obstacle.is_none() && self.begin(estimate)?;
         let lasting = obstacle.clone().filter(|it| is_due_at(urgency) && self.is_lasting(it));
         let waits = is_due_at(urgency) && !has_begun && lasting.is_none();
         let goes = obstacle.is_none() && is_due_at(Some(Urgency::IfWorthwhile));
@@ -228,6 +230,12 @@ impl<'a> Watch<'a> {
             (self.written_when_busy, self.busy_at) = (written, now());
         }
         self.busy_at + self.store.options.calm_after <= now()
+    }
+
+    /// A merge that still runs may mend that.
+    fn stays_scattered(&self) -> bool {
+        let Self { store, keyspace, .. } = *self;
+        reserved(store).bytes == 0 && tree_of(store, keyspace).is_scattered(store.options.cache)
     }
 
     /// The last estimate, or a new one if the keyspace has changed and the rest after the last is over.

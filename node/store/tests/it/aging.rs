@@ -1,7 +1,7 @@
 //! A store in which much is deleted and replaced: what it keeps, what it frees, and what reads cost.
 
 use std::collections::BTreeMap;
-use std::ops::Bound::Unbounded;
+use std::ops::Bound::{Included, Unbounded};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -149,14 +149,44 @@ fn a_calm_keyspace_frees_its_dead_bytes_also_after_a_restart() {
     assert!(eventually(|| engine.reclaimable() == 0));
 }
 
-/// The store caches nothing, so the bytes that this thread reads show what it has crossed.
+/// By this thread. In a store that caches nothing, they show what a read has crossed.
+#[cfg(target_os = "linux")]
+fn bytes_read() -> u64 {
+    let counters = std::fs::read_to_string("/proc/thread-self/io").unwrap();
+    counters.split_whitespace().nth(1).unwrap().parse().unwrap()
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn after_a_load_a_calm_keyspace_answers_a_range_from_one_run() {
+    let options = Options { write_buffer: 8 * MIB, cache: 0, ..Options::default() };
+    let (dir, engine) = store(options.clone());
+    let table = tablet(1, 1);
+    write(&engine, table, (0..6_000).map(key), Some(1_024));
+    compact(&engine, 1, Urgency::Always);
+    write(&engine, table, (6_000..10_000).map(key), Some(1_024));
+    engine.drop_with_flush(&[tablet(1, 9)]).unwrap();
+    let bytes_of_range = |engine: &FjallEngine| {
+        let (before, view) = (bytes_read(), engine.snapshot().unwrap());
+        for first in (0..20).map(key) {
+            let found = view.scan(table, Included(&first), Unbounded).next();
+            assert_eq!(found.unwrap().unwrap().0, first);
+        }
+        (bytes_read() - before) / 20
+    };
+    // A block of the index, and one of items.
+    let one_run = 12 << 10;
+    assert!(bytes_of_range(&engine) > 2 * one_run);
+    drop(engine);
+
+    let options = Options { calm_after: Duration::from_millis(200), ..options };
+    let engine = FjallEngine::open(dir.path(), options).unwrap();
+    assert!(eventually(|| bytes_of_range(&engine) <= one_run), "{}", bytes_of_range(&engine));
+}
+
 #[cfg(target_os = "linux")]
 #[test]
 fn the_third_read_jumps_over_deletions_and_old_versions_in_both_directions() {
-    let bytes_read = || {
-        let counters = std::fs::read_to_string("/proc/thread-self/io").unwrap();
-        counters.split_whitespace().nth(1).unwrap().parse::<u64>().unwrap()
-    };
     let (_dir, engine) = store(Options { cache: 0, ..Options::default() });
     let _keeps_versions = engine.snapshot().unwrap();
     let [queue, counter] = [tablet(1, 1), tablet(2, 1)];

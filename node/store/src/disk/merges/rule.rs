@@ -109,6 +109,13 @@ impl Tree {
         live <= self.bytes() / 2
     }
 
+    /// Whether a full compaction would spare range reads the disk. They read a block of each level, for no filter knows ranges. Levels
+    /// that fit the cache cost little, and the largest is not rewritten for less than a sixteenth.
+    pub(in crate::disk) fn is_scattered(&self, cache: u64) -> bool {
+        let largest = self.levels.iter().map(|level| level.bytes).max().unwrap_or(0);
+        self.bytes() - largest > cache.max(largest / 16)
+    }
+
     /// Bytes to keep free on a disk of this size. A tree of over an eighth of it gets no room for its last level: half of the disk would
     /// stay empty.
     pub(in crate::disk) fn reserve(&self, live: u64, disk: u64) -> u64 {

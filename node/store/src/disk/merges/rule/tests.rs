@@ -43,6 +43,16 @@ fn level_0_goes_on_above_a_level_that_is_locked_or_too_large() {
 }
 
 #[test]
+fn a_tree_is_scattered_by_levels_that_exceed_the_cache_and_a_sixteenth_of_the_largest() {
+    let is_scattered = |megabytes| tree(megabytes).is_scattered(100 * MB);
+    assert!(is_scattered([30, 0, 0, 0, 0, 80, 1_000]));
+    assert!(!is_scattered([10, 0, 0, 0, 0, 80, 1_000]));
+    assert!(is_scattered([0, 0, 0, 0, 300, 800, 16_000]));
+    assert!(!is_scattered([0, 0, 0, 0, 100, 800, 16_000]));
+    assert!(!is_scattered([16_000, 0, 0, 0, 0, 0, 0]));
+}
+
+#[test]
 fn a_full_compaction_needs_room_only_for_what_is_live() {
     let mut tree = tree([0, 0, 0, 0, 0, 10, 1_600]);
     tree.compaction = Some(Compaction { level: 0, live: 100 * MB });
