@@ -25,7 +25,8 @@ use crate::{clock, stock};
 pub const FIGURE: Figure = Figure {
     name: "size",
     how: "Two nodes with the memory settings of a pod of 1 GiB have 2 and 20 million items of 1 KB in one table. The disk of the larger is \
-          looked at twice a second while it is filled, and after 3 s of rest. The cost of a write is that of the whole load, with its merges. \
+          looked at twice a second while it is filled, and at rest. The cost of a write is that of the whole load, with its merges and the \
+          compaction that follows it. \
           In 16 turns, 32 connections get 1,000 random items, whose blocks fit the cache, get any, and query any. A Query seeks in each run of \
           files, and their number goes round with the writes. So before each turn over all items, a node takes new ones for about one run. \
           Last, each node takes as many new items, and is killed and started again.",
@@ -39,6 +40,8 @@ const CACHED: u64 = 1_000;
 const ITEMS_OF_RUN: u64 = 7_000;
 const TURNS: u64 = 16;
 const LONGEST_MERGE: Duration = Duration::from_secs(600);
+/// A keyspace is calm a minute after its last write.
+const UNTIL_CALM_SECONDS: u64 = 65;
 const REST: Duration = Duration::from_secs(3);
 
 /// A cluster of one node, with items.
@@ -91,12 +94,14 @@ fn fill(bench: &Bench, items: u64) -> Result<Filled> {
     let (node, data) = (cluster.first()?, cluster.data(0));
     Session::open(node.address())?.create_table(TABLE)?;
     let (address, pid) = (node.address(), node.pid());
+    let until_calm = bench.scale.choose(0, UNTIL_CALM_SECONDS, UNTIL_CALM_SECONDS);
     let (before, mut peak) = (node.usage()?, 0);
     std::thread::scope(|scope| {
         let load = scope.spawn(|| {
             stock::fill(&mut Fleet::open(address, 8, 0)?, items)?;
-            // The last merge may take minutes.
-            (0..10).try_for_each(|_| stock::settle(pid))
+            clock::wait_until(clock::now() + Duration::from_secs(until_calm));
+            // A merge that waits for the disk may look like rest.
+            (0..10).try_for_each(|_| stock::settle_within(pid, LONGEST_MERGE))
         });
         while !load.is_finished() {
             peak = peak.max(bytes_on_disk(&data));
