@@ -41,9 +41,14 @@ pub(super) fn send(
     for order in orders.iter().flatten() {
         let (node, partition, began) = (order.node(), order.partition(), clock::running());
         let (mut pieces, mut bytes) = (0_u64, 0_usize);
-        pace.begin(partition, node);
         // It would not take it: see `Storing`.
         let is_full = || partition != PartitionId::CATALOG && picture.load().full.contains(&node);
+        // IMPORTANT: before a view is taken. The order comes again and again, and a keyspace with a view is not compacted.
+        if is_full() {
+            let _ = core.send(order.sent(false));
+            continue;
+        }
+        pace.begin(partition, node);
         let sent = order.send(engine, PIECE_BYTES, |piece| {
             if is_full() {
                 return false;
