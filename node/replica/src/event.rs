@@ -345,7 +345,9 @@ pub enum DiskRoom {
     /// None for new data. Others lead meanwhile, if they have room.
     Low,
     /// None for entries of other leaders either, as long as their groups can do without this node: its replicas fall behind until there
-    /// is room. A node with a full disk could not even be started.
+    /// is room.
+    VeryLow,
+    /// None for entries, also if their groups stop. A write that fails ends the process, which could not even be started again.
     None,
 }
 

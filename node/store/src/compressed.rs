@@ -176,6 +176,10 @@ impl Engine for CompressedEngine {
         self.inner.needed_room()
     }
 
+    fn claimed_room(&self) -> u64 {
+        self.inner.claimed_room()
+    }
+
     fn reclaimable(&self) -> u64 {
         self.inner.reclaimable()
     }

@@ -251,6 +251,10 @@ impl Engine for FjallEngine {
         room::needed(&self.store)
     }
 
+    fn claimed_room(&self) -> u64 {
+        room::claimed(&self.store)
+    }
+
     fn reclaimable(&self) -> u64 {
         self.store.compactions.reclaimable() + room::borrowed(&self.store)
     }

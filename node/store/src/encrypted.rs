@@ -139,6 +139,10 @@ impl Engine for EncryptedEngine {
         self.inner.needed_room()
     }
 
+    fn claimed_room(&self) -> u64 {
+        self.inner.claimed_room()
+    }
+
     fn reclaimable(&self) -> u64 {
         self.inner.reclaimable()
     }

@@ -144,6 +144,11 @@ pub trait Engine: Send + Sync {
         0
     }
 
+    /// The part of these that is written in any case: memtables, and the rest of the merges that run. Never blocks.
+    fn claimed_room(&self) -> u64 {
+        0
+    }
+
     /// Bytes of the disk that merges give back before it is full, about. Never blocks.
     fn reclaimable(&self) -> u64 {
         0

@@ -46,15 +46,17 @@ impl Placement {
         self.disk_room != DiskRoom::Enough
     }
 
-    /// Whether this node cannot take entries of a partition, and the others can do without it: all of them are there and have room.
+    /// Whether this node lacks the room for entries of a partition. The others can do without it if all of them are there and have room.
     pub(super) fn refuses_entries(
         &self,
         partition: PartitionId,
         replicas: &LocalReplicas,
         neighbours: &Neighbours,
     ) -> bool {
-        if self.disk_room != DiskRoom::None {
-            return false;
+        match self.disk_room {
+            DiskRoom::Enough | DiskRoom::Low => return false,
+            DiskRoom::None => return partition != PartitionId::CATALOG,
+            DiskRoom::VeryLow => {}
         }
         let record = replicas.catalog().and_then(|it| it.catalog().partition(partition));
         let has_room = |node: NodeId| node == self.node || neighbours.has_room(node);

@@ -21,6 +21,8 @@ mod forecast;
 
 /// Bytes that stay free for the log: the next segment, and on a disk that is not small what it keeps for slow followers.
 const FOR_LOG: RangeInclusive<u64> = 64 << 20..=128 << 20;
+/// No entry is taken into the last bytes: they are for the next segment, and for the entries that have arrived already.
+const LAST_BYTES: u64 = 96 << 20;
 /// How long an answer of the file system is believed.
 const BELIEVED_FOR: Duration = Duration::from_millis(100);
 
@@ -32,13 +34,14 @@ pub(super) struct Space {
     /// When the file system was asked last, in milliseconds since the process began; 0 for never.
     asked: AtomicU64,
     is_low: AtomicBool,
+    is_very_low: AtomicBool,
     is_gone: AtomicBool,
 }
 
 impl Space {
     pub(super) const fn new(path: Option<PathBuf>, engine: Arc<dyn Engine>) -> Self {
-        let (is_low, is_gone) = (AtomicBool::new(false), AtomicBool::new(false));
-        Self { path, engine, asked: AtomicU64::new(0), is_low, is_gone }
+        let [is_low, is_very_low, is_gone] = [const { AtomicBool::new(false) }; 3];
+        Self { path, engine, asked: AtomicU64::new(0), is_low, is_very_low, is_gone }
     }
 
     /// Whether there is room for more data at `now`.
@@ -85,12 +88,22 @@ impl Space {
             if is_low != self.is_low.swap(is_low, Ordering::Relaxed) {
                 report(is_low, available, reserve);
             }
-            self.is_gone.store(available < reserve / 2, Ordering::Relaxed);
+            self.is_very_low.store(available < reserve / 2, Ordering::Relaxed);
+            let is_gone = available < LAST_BYTES + self.engine.claimed_room();
+            if !self.is_gone.swap(is_gone, Ordering::Relaxed) && is_gone {
+                tracing::warn!(
+                    available,
+                    "the disk is full: partitions that need this node for a quorum take no writes \
+                     until it has more space"
+                );
+            }
         }
-        match (self.is_low.load(Ordering::Relaxed), self.is_gone.load(Ordering::Relaxed)) {
-            (_, true) => DiskRoom::None,
-            (true, false) => DiskRoom::Low,
-            (false, false) => DiskRoom::Enough,
+        match [&self.is_low, &self.is_very_low, &self.is_gone].map(|it| it.load(Ordering::Relaxed))
+        {
+            [_, _, true] => DiskRoom::None,
+            [_, true, false] => DiskRoom::VeryLow,
+            [true, false, false] => DiskRoom::Low,
+            [false, false, false] => DiskRoom::Enough,
         }
     }
 

@@ -43,6 +43,12 @@ pub(super) fn needed(store: &Store) -> u64 {
     for_journals_and_flushes(store) + (merges - written)
 }
 
+/// See [`crate::Engine::claimed_room`].
+pub(super) fn claimed(store: &Store) -> u64 {
+    let Reserved { bytes, written } = reserved(store);
+    store.db.write_buffer_size() + (bytes - written)
+}
+
 /// What merges have taken beyond the reserve.
 pub(super) fn borrowed(store: &Store) -> u64 {
     reserved(store).bytes.saturating_sub(store.needs.merges.load(Ordering::Relaxed))
