@@ -31,4 +31,4 @@ pub(crate) mod unfinished;
 
 pub(crate) use self::backoff::Backoff;
 pub(crate) use self::local::{agreed, leads};
-pub(crate) use self::room::room_or_handover;
+pub(crate) use self::room::{quorum_has_room, room_or_handover};

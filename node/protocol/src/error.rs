@@ -264,6 +264,13 @@ impl ApiError {
         Self::new(ErrorCode::ServiceUnavailable, message)
     }
 
+    /// The same of the followers that a leader needs.
+    pub fn quorum_full() -> Self {
+        let message = "Too many nodes of this partition are down or have a disk that is nearly full: \
+                       it takes no new data until there is more space. Reads and deletes go on";
+        Self::new(ErrorCode::ServiceUnavailable, message)
+    }
+
     /// The error that another node sends: that with this code, this message, this item and this reason.
     pub fn from_parts(
         code: ErrorCode,

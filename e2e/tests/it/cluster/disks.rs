@@ -173,6 +173,50 @@ async fn a_full_disk_stops_no_table() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_follower_that_a_quorum_needs_does_not_fill_its_disk_to_the_end() {
+    if !is_root("mount file systems") {
+        return;
+    }
+    let mut cluster = Cluster::start(NODES).await;
+    make_table(&cluster.retrying_client(), "Notes", KeyAttribute::new("id", 'S'), None).await;
+    let disk = move_to_small_disk(&mut cluster, FULL).await;
+    cluster.kill(2).await;
+    let client = cluster.clients_without_retries().remove(1);
+    let key = |id: u32| AttributeValue::S(id.to_string());
+    let put = async |id| {
+        let answer = client.put_item().table_name("Notes").item("id", key(id)).send().await;
+        answer.map_err(|error| format!("{error:?}"))
+    };
+    // A delete of an absent item needs no entry.
+    let mut stored = 1..500;
+    for id in 0..stored.end {
+        until_ok(REPAIR_LIMIT, async || put(id).await).await;
+    }
+    let mut delete = async || {
+        let id = stored.next().expect("an item is left");
+        client.delete_item().table_name("Notes").key("id", key(id)).send().await
+    };
+    let leave = |bytes: u64| disk.burden(Some(disk.left().saturating_sub(bytes) >> 20));
+
+    leave(3 * LITTLE / 2);
+    eventually("new data to be refused", REPAIR_LIMIT, async || {
+        put(0).await.err().filter(|error| error.contains("Too many nodes of this partition"))
+    })
+    .await;
+    delete().await.expect("deletes go on");
+
+    leave(LITTLE / 2);
+    eventually("the node to take no entries", REPAIR_LIMIT, async || delete().await.err()).await;
+    let get = client.get_item().table_name("Notes").key("id", key(0));
+    assert!(get.consistent_read(true).send().await.expect("reads go on").item.is_some());
+
+    disk.relieve();
+    until_ok(REPAIR_LIMIT, async || put(0).await).await;
+    cluster.assert_sound();
+    drop(cluster);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_request_is_refused_while_a_leader_with_a_full_disk_hands_over() {
     if !is_root("mount file systems") {
         return;

@@ -13,6 +13,7 @@ use stator_replica::{Event, NotDone, ReplicaHandle};
 use stator_route::Leaders as _;
 use tokio::sync::oneshot;
 
+use crate::base::quorum_has_room;
 use crate::base::remote::{self, learn};
 use crate::{DEADLINE, Environment, Known, Task, loads, replica, throughput};
 
@@ -124,7 +125,7 @@ pub async fn take(env: &impl Environment, feed: Feed) -> Taken {
     if !handle.is_serving() {
         return leader();
     }
-    if feed.adds_data() && env.has_room().is_err() {
+    if feed.adds_data() && (env.has_room().is_err() || !quorum_has_room(env, handle.partition())) {
         return Taken::No(Some(env.id()));
     }
     // An index in debt takes nothing, and its lag holds up the writes of its table. Filling is free, and so are restores and imports.

@@ -19,7 +19,7 @@ use tokio::sync::oneshot;
 
 use crate::base::attempts::{self, Waiting};
 use crate::base::known::oldest;
-use crate::base::{damage, room_or_handover};
+use crate::base::{damage, quorum_has_room, room_or_handover};
 use crate::{Environment, Observation, loads, throughput, within};
 
 const LEADERSHIP_LOST: &str = "the leader lost its leadership";
@@ -102,6 +102,9 @@ async fn ask_core(
     }
     if command.adds_data() && handle.is_serving() && env.has_room().is_err() {
         Box::pin(room_or_handover(env, partition, deadline.saturating_sub(env.now()))).await?;
+    }
+    if command.adds_data() && handle.is_serving() && !quorum_has_room(env, partition) {
+        return Err(ApiError::quorum_full());
     }
     // A follower only names the leader.
     let admission = command.admission().filter(|_| handle.is_serving());

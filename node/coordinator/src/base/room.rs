@@ -1,4 +1,4 @@
-//! What becomes of new data that reaches a leader whose disk is nearly full.
+//! What becomes of new data that reaches a leader whose disk is nearly full, or those of its quorum.
 //!
 //! That leader hands over to a node with room, but only within a second or so, and SDKs may use up their retries sooner. So the
 //! request waits, and then goes to the next leader as it would from any follower.
@@ -36,6 +36,19 @@ pub(crate) async fn room_or_handover(
         env.changed(LOOK_EVERY).await;
     }
     Ok(())
+}
+
+/// Whether the leader here can commit new data without a follower whose disk is nearly full. That one would have to fill its reserve.
+pub(crate) fn quorum_has_room(env: &impl Environment, group: PartitionId) -> bool {
+    env.view(|view| {
+        if view.full.is_empty() {
+            return true;
+        }
+        let members = members(&view.catalog, group);
+        let is_full = |node: &NodeId| view.full.contains(node);
+        let has_room = |node: &&NodeId| **node == env.id() || (env.is_up(**node) && !is_full(node));
+        !members.iter().any(is_full) || members.iter().filter(has_room).count() > members.len() / 2
+    })
 }
 
 fn has_successor(env: &impl Environment, group: PartitionId) -> bool {
