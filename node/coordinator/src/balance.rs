@@ -7,11 +7,10 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
 
 use bytes::Bytes;
 use stator_admin::api::{self, Failure, Id, Reason};
-use stator_catalog::balance::{Balancer, Burden, Disk, Kind, Move, Plan, Report, Usage};
+use stator_catalog::balance::{Balancer, Burden, Kind, Move, Plan, Report};
 use stator_catalog::{Catalog, Command, FeatureLevel, NodeState};
 use stator_model::{NodeId, PartitionId};
 use stator_replica::Published;
@@ -19,12 +18,10 @@ use stator_replica::Published;
 use crate::base::catalog::propose;
 use crate::base::leads;
 use crate::base::orders::unavailable;
-use crate::{DEADLINE, Environment, LeaderAnswer, Rpc, Task, ask_leader, loads, within};
+use crate::base::reports::{self, PATIENCE, REPORT};
+use crate::{DEADLINE, Environment, LeaderAnswer, Rpc, Task, ask_leader, within};
 
-const REPORT: &[u8] = &[0];
 const PLAN: &[u8] = &[1];
-/// How long another node may take to answer.
-const PATIENCE: Duration = Duration::from_secs(1);
 /// Loads are averaged over so many of their windows.
 const WINDOWS: u32 = 6;
 /// For each so many partitions, rounds are once more as far apart. So the work of the leader does not grow with the cluster.
@@ -100,38 +97,13 @@ async fn reports(env: &impl Environment) -> BTreeMap<NodeId, Report> {
     let nodes: Vec<_> = env.view(|view| {
         view.catalog.nodes().filter(|it| it.state != NodeState::Lost).map(|it| it.id).collect()
     });
-    let ask = |node| async move {
-        let report = match node == env.id() {
-            true => answer(env, REPORT),
-            false => {
-                env.ask(node, Rpc::Balance, Bytes::from_static(REPORT), PATIENCE).await.ok()?
-            }
-        };
-        Some((node, decode(&report)?))
-    };
-    env.all(nodes.into_iter().map(ask).collect()).await.into_iter().flatten().collect()
+    reports::of(env, nodes).await
 }
 
-fn decode(report: &[u8]) -> Option<Report> {
-    let ([size, left], replicas) =
-        report.as_chunks::<8>().0.split_first_chunk().map(|(disk, rest)| (*disk, rest))?;
-    let disk = Disk { size: u64::from_le_bytes(size), left: u64::from_le_bytes(left) };
-    let replica = |numbers: &[[u8; 8]; 4]| {
-        let [id, bytes, read, write] = numbers.map(u64::from_le_bytes);
-        (PartitionId::new(id), Usage { bytes, read, write })
-    };
-    let replicas = replicas.as_chunks().0.iter().map(replica).collect();
-    Some(Report { disk: Some(disk).filter(|it| it.size > 0), replicas })
-}
-
-/// Answers another node. A node that is starting reports nothing: it would seem to be idle.
+/// Answers another node.
 pub fn answer(env: &impl Environment, question: &[u8]) -> Bytes {
     match question {
-        REPORT if env.view(|view| view.catalog.meta().is_some()) => {
-            let Disk { size, left } = env.disk().unwrap_or(Disk { size: 0, left: 0 });
-            let all = [0, u64::MAX].map(u64::to_le_bytes).concat();
-            [&size.to_le_bytes(), &left.to_le_bytes(), &*loads::answer(env, &all)].concat().into()
-        }
+        REPORT => reports::own(env),
         PLAN => serde_json::to_vec(&shown(env)).unwrap_or_default().into(),
         _ => Bytes::new(),
     }

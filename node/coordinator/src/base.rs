@@ -20,6 +20,7 @@ pub(crate) mod nodes;
 pub(crate) mod observation;
 pub(crate) mod orders;
 pub(crate) mod remote;
+pub(crate) mod reports;
 mod room;
 pub(crate) mod route;
 pub(crate) mod settings;

@@ -5,6 +5,7 @@
 //! The leader of the catalog purges the deleted tables whose streams have had their time.
 
 mod backlog;
+mod relief;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,6 +18,8 @@ use stator_replica::{
 };
 
 use self::backlog::Backlog;
+use self::relief::Relief;
+pub use self::relief::relief_of;
 use crate::base::agreed;
 use crate::{Environment, Observation, replica};
 
@@ -47,8 +50,8 @@ pub(crate) async fn run(here: &impl Environment) {
             give_back(here).await;
         }
         // After that: what was given back is not missing any more.
-        let relief = here.relief();
-        is_nearly_full = relief.is_some();
+        let relief = Relief::find(here).await;
+        is_nearly_full = relief.is_needed();
         let may_go = gives_back && !here.settings().keeps_streams;
         let mut due = here.view(|picture| owned(picture.led()));
         if backlog.is_empty() || is_nearly_full || here.now() >= looked + interval {
@@ -58,7 +61,8 @@ pub(crate) async fn run(here: &impl Environment) {
             due.retain(|(handle, _)| backlog.contains(handle.partition()));
         }
         backlog.is_urgent = is_nearly_full;
-        backlog = take_steps(here, due, &backlog, relief.filter(|_| may_go)).await;
+        let relief = if may_go { relief } else { Relief::default() };
+        backlog = take_steps(here, due, &backlog, &relief).await;
         pause = match backlog.is_empty() {
             false => GO_ON_AFTER,
             true if is_nearly_full => relieve_every,
@@ -84,7 +88,7 @@ pub async fn give_back(here: &impl Environment) {
 pub async fn keep_up(here: &impl Environment, relief: Option<u64>) -> bool {
     purge_tables(here);
     let led = here.view(|picture| owned(picture.led()));
-    !take_steps(here, led, &Backlog::default(), relief).await.is_empty()
+    !take_steps(here, led, &Backlog::default(), &Relief::all(relief)).await.is_empty()
 }
 
 /// When a deleted table is purged.
@@ -118,13 +122,14 @@ async fn take_steps(
     here: &impl Environment,
     due: Vec<Held>,
     backlog: &Backlog,
-    relief: Option<u64>,
+    relief: &Relief,
 ) -> Backlog {
     let mut unfinished = Vec::new();
     for (handle, table) in due {
         rebuild_indexes(here, &handle, &table);
-        if take_step(here, &handle, &table, backlog.step(handle.partition()), relief).await {
-            unfinished.push(handle.partition());
+        let partition = handle.partition();
+        if take_step(here, &handle, &table, backlog.step(partition), relief.of(partition)).await {
+            unfinished.push(partition);
         }
     }
     backlog.next(unfinished)

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use prometheus::{Gauge, IntGauge, Registry};
+use stator_catalog::balance::Disk;
+use stator_coordinator::upkeep::relief_of;
 
 use super::Space;
 use crate::clock;
@@ -15,12 +17,6 @@ const SPAN: Duration = Duration::from_secs(60 * 60);
 const APART: Duration = Duration::from_secs(60);
 /// There is no forecast before so long.
 const SEEN: Duration = Duration::from_secs(5 * 60);
-
-/// Streams make room once only this part of the disk is left before new data is refused.
-const SPARE: u64 = 10;
-/// Of so many records one goes at one time: as many as what is missing is of the disk, within these bounds.
-const MOST: u64 = 5;
-const LEAST: u64 = 50;
 
 /// See the module.
 pub(in crate::node) struct Forecast {
@@ -86,8 +82,7 @@ impl Forecast {
         let files: u64 = self.space.engine.table_files().iter().map(|file| file.bytes).sum();
         let data = files.saturating_sub(self.space.engine.reclaimable());
         self.data.set(data as f64 / (data + left).max(1) as f64);
-        let missing = (all / SPARE).checked_sub(left).filter(|missing| *missing > 0)?;
-        Some(((all - left) / missing).clamp(MOST, LEAST))
+        relief_of(Disk { size: all, left })
     }
 }
 
