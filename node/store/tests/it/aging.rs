@@ -159,7 +159,9 @@ fn bytes_read() -> u64 {
 #[cfg(target_os = "linux")]
 #[test]
 fn after_a_load_a_calm_keyspace_answers_a_range_from_one_run() {
-    let options = Options { write_buffer: 8 * MIB, cache: 0, ..Options::default() };
+    // Behind a gap, a read would look its first key up.
+    let slow_step = Duration::from_secs(3_600);
+    let options = Options { write_buffer: 8 * MIB, cache: 0, slow_step, ..Options::default() };
     let (dir, engine) = store(options.clone());
     let table = tablet(1, 1);
     write(&engine, table, (0..6_000).map(key), Some(1_024));
