@@ -258,7 +258,8 @@ impl<'a> Watch<'a> {
         let bytes: FileBytes = tablets.values().copied().sum();
         // The memtables are flushed before a compaction, and were not sampled.
         let unflushed = keyspace.tree.get_version_history_lock().memtable_size_sum();
-        let live = LiveBytes { bytes: bytes.live + unflushed, written: basis.written };
+        let deletions = self.samples.deletions();
+        let live = LiveBytes { bytes: bytes.live + unflushed, deletions, written: basis.written };
         store.compactions.with(id, |report| (report.tablets, report.live) = (tablets, live));
         let made_at = now();
         *self.estimate.insert(Estimate { bytes, basis, seqno, made_at, took: made_at - began })
@@ -268,11 +269,14 @@ impl<'a> Watch<'a> {
         if let Some((file, _)) = self.store.search.known_in(self.keyspace, 0..=LAST) {
             return Some(Obstacle::Damage(file));
         }
-        let live = live.at_most(self.store.written_to(self.id));
+        let compaction = live.compaction(0, self.store.written_to(self.id));
         let tree = tree_of(self.store, self.keyspace);
-        let needed = tree.room_to_compact(live);
-        let available =
-            if tree.is_half_dead(live) { room.for_urgent_merge() } else { room.for_long_merge() };
+        let needed = tree.room_to_compact(compaction);
+        let available = if tree.is_half_dead(compaction.live) {
+            room.for_urgent_merge()
+        } else {
+            room.for_long_merge()
+        };
         (needed > available).then_some(Obstacle::NoRoom { needed, available })
     }
 

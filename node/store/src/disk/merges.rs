@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use fjall::{AbstractTree as _, Keyspace};
 use lsm_tree::compaction::{CompactionStrategy, Leveled, MoveDown, PullDown};
 
-use self::rule::{Compaction, LAST, Level, Merge, Method, Tree, with_indexes};
+use self::rule::{LAST, Level, Merge, Method, Tree, with_indexes};
 use super::estimate::LiveBytes;
 use super::planted::Defect;
 use super::room::Room;
@@ -241,8 +241,7 @@ fn tree_to_merge(store: &Store, id: u8) -> Result<Option<Tree>> {
         level.is_locked |= activity.running.iter().any(uses);
     }
     let written = store.written_to(id);
-    tree.compaction =
-        activity.compaction.map(|(level, live)| Compaction { level, live: live.at_most(written) });
+    tree.compaction = activity.compaction.map(|(level, live)| live.compaction(level, written));
     tree.are_steps_paused = activity.no_steps_until.is_some_and(|until| now() < until);
     Ok((activity.drops == 0).then_some(tree))
 }

@@ -34,6 +34,15 @@ pub(in crate::disk) struct Compaction {
     pub(in crate::disk) level: usize,
     /// Bytes that are live, by an estimate from its beginning and with all that was written since.
     pub(in crate::disk) live: u64,
+    /// Bytes of the deletions that the tree had at its beginning. They stay until the last level.
+    pub(in crate::disk) deletions: u64,
+}
+
+impl Compaction {
+    /// What one of its merges into this level keeps: all that could hide a value of its two levels is in them.
+    const fn kept_in(self, level: usize) -> u64 {
+        if level == LAST { self.live } else { self.live.saturating_add(self.deletions) }
+    }
 }
 
 /// The tree of one keyspace.
@@ -97,11 +106,12 @@ impl Tree {
         self.levels.iter().map(|level| level.bytes).sum()
     }
 
-    /// Bytes that the largest merge of a full compaction may write, if so many are live.
-    pub(in crate::disk) fn room_to_compact(&self, live: u64) -> u64 {
-        let last = self.room_for_last(self.bytes(), live);
+    /// Bytes that the largest merge of a full compaction may write.
+    pub(in crate::disk) fn room_to_compact(&self, compaction: Compaction) -> u64 {
+        let last = self.room_to_keep(self.bytes(), compaction.kept_in(LAST));
+        let upper = self.room_to_keep(self.bytes_above_last(), compaction.kept_in(LAST - 1));
         let is_one_merge = self.destination(0, u64::MAX) == LAST;
-        if is_one_merge { last } else { last.max(with_indexes(self.bytes_above_last())) }
+        if is_one_merge { last } else { last.max(upper) }
     }
 
     /// Whether a full compaction frees more than it writes. That is worth a time without room for new data.
@@ -119,7 +129,7 @@ impl Tree {
     /// Bytes to keep free on a disk of this size. A tree of over an eighth of it gets no room for its last level: half of the disk would
     /// stay empty.
     pub(in crate::disk) fn reserve(&self, live: u64, disk: u64) -> u64 {
-        let last = self.room_for_last(self.bytes(), live).min(with_indexes(disk / 8));
+        let last = self.room_to_keep(self.bytes(), live).min(with_indexes(disk / 8));
         last.max(with_indexes(self.bytes_above_last()))
     }
 
@@ -128,8 +138,8 @@ impl Tree {
     }
 
     /// The margin is about three standard deviations of the estimate.
-    fn room_for_last(&self, input: u64, live: u64) -> u64 {
-        with_indexes(input.min(live.saturating_add(self.bytes() / 16)))
+    fn room_to_keep(&self, input: u64, kept: u64) -> u64 {
+        with_indexes(input.min(kept.saturating_add(self.bytes() / 16)))
     }
 
     /// Bytes that a level from 1 to 5 may have. While a long merge holds one level, the level above outgrows its limit. Then the higher ones
@@ -188,9 +198,8 @@ impl Tree {
             return Merge { from, to, method: Method::Move, room: 0 };
         }
         let input = if from == to { source.bytes } else { source.bytes + target.bytes };
-        let ends_compaction = to == LAST && self.compacted_level() == Some(from);
-        let room = match self.compaction.filter(|_| ends_compaction) {
-            Some(compaction) => self.room_for_last(input, compaction.live),
+        let room = match self.compaction.filter(|_| self.compacted_level() == Some(from)) {
+            Some(compaction) => self.room_to_keep(input, compaction.kept_in(to)),
             None => with_indexes(input),
         };
         Merge { from, to, method: Method::Rewrite, room }

@@ -55,18 +55,29 @@ fn a_tree_is_scattered_by_levels_that_exceed_the_cache_and_a_sixteenth_of_the_la
 #[test]
 fn a_full_compaction_needs_room_only_for_what_is_live() {
     let mut tree = tree([0, 0, 0, 0, 0, 10, 1_600]);
-    tree.compaction = Some(Compaction { level: 0, live: 100 * MB });
-    let needed = tree.room_to_compact(100 * MB) / MB;
+    let compaction = Compaction { level: 0, live: 100 * MB, deletions: 10 * MB };
+    tree.compaction = Some(compaction);
+    let needed = tree.room_to_compact(compaction) / MB;
     assert!((200..220).contains(&needed), "{needed}");
     assert_eq!(first(&tree, with_room(needed + 1)), Some((5, 6, Method::Rewrite)));
     assert_eq!(first(&tree, with_room(needed - 1)), None);
 }
 
 #[test]
+fn above_the_last_level_it_needs_room_for_the_deletions_too_but_not_for_what_they_hide() {
+    let mut tree = tree([0, 0, 0, 0, 300, 900, 400]);
+    let compaction = Compaction { level: 0, live: 100 * MB, deletions: 120 * MB };
+    tree.compaction = Some(compaction);
+    assert_eq!(tree.room_to_compact(compaction), 340 * MB);
+    assert_eq!(first(&tree, with_room(340)), Some((4, 5, Method::Rewrite)));
+    assert_eq!(first(&tree, with_room(339)), None);
+}
+
+#[test]
 fn a_compaction_that_halves_its_tree_may_take_the_room_of_new_data() {
     let limits = Limits { deeper_room: 390 * MB, ..with_room(2_000) };
     let begins = |live| {
-        let compaction = Some(Compaction { level: 0, live: live * MB });
+        let compaction = Some(Compaction { level: 0, live: live * MB, deletions: 0 });
         first(&Tree { compaction, ..tree([0, 0, 0, 0, 0, 0, 1_800]) }, limits).is_some()
     };
     assert_eq!([350, 900, 1_000].map(begins), [true, true, false]);
