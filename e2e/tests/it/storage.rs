@@ -132,19 +132,21 @@ async fn a_table_that_outgrows_its_keyspace_is_spread_while_it_is_written() {
             cluster.start_again(1).await;
         }
     }
-    let most = (KEYSPACE_MIB * MIB).max(2 * table_mib * MIB / 16);
-    let largest = until_ok(LIMIT * u32::try_from(cases(1).min(4)).unwrap(), async || {
+    let percent_of_mean = until_ok(LIMIT * u32::try_from(cases(1).min(4)).unwrap(), async || {
         split_large(&cluster).await;
         cluster.try_admin(0, &format!("compact {TABLE}")).await?;
         let bytes: Vec<_> = (0..3).map(|node| keyspace_bytes(&cluster, node)).collect();
-        let largest = bytes.iter().flatten().copied().max().unwrap_or(0);
+        let percent = |node: &Vec<u64>| {
+            (100 * 16 * node.iter().max().unwrap_or(&0)).div_ceil(node.iter().sum())
+        };
+        let percent_of_mean = bytes.iter().map(percent).max().unwrap_or(0);
         // Files also have indexes and filters.
-        (largest <= most + most / 20).then_some(largest).ok_or(format!("{bytes:?}"))
+        let are_small = bytes.iter().flatten().all(|own| *own <= KEYSPACE_MIB * MIB * 21 / 20);
+        (are_small || percent_of_mean <= 200).then_some(percent_of_mean).ok_or(format!("{bytes:?}"))
     })
     .await;
     check(&client, 0..table_mib * ITEMS_OF_MIB, |_| true).await;
     cluster.admin(0, "scrub").await;
     cluster.assert_sound();
-    let percent_of_mean = 100 * largest * 16 / (table_mib * MIB);
     evidence("spread", &[("mib", &table_mib), ("percent_of_mean", &percent_of_mean)]);
 }

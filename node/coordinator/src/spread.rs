@@ -80,7 +80,9 @@ fn next_move(weights: &[Weight], files: &[u64], largest: u64) -> Option<usize> {
     }
     let excess = |bytes: &[u64], keyspace: u8| {
         let mean = bytes.iter().sum::<u64>() / u64::from(KEYSPACES);
-        let own = bytes.get(usize::from(keyspace)).filter(|own| **own > largest.max(2 * mean));
+        // Under twice the mean, although the bytes of files are an estimate.
+        let most = largest.max(2 * mean - mean / 10);
+        let own = bytes.get(usize::from(keyspace)).filter(|own| **own > most);
         own.map(|own| own - mean)
     };
     // The snapshot goes to a keyspace of no more than the mean.
