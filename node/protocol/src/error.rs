@@ -267,7 +267,8 @@ impl ApiError {
     /// The same of the followers that a leader needs.
     pub fn quorum_full() -> Self {
         let message = "Too many nodes of this partition are down or have a disk that is nearly full: \
-                       it takes no new data until there is more space. Reads and deletes go on";
+                       it takes no new data until there is more space. Reads go on, and so do deletes \
+                       until such a disk is completely full";
         Self::new(ErrorCode::ServiceUnavailable, message)
     }
 
