@@ -83,12 +83,11 @@ pub async fn give_back(here: &impl Environment) {
     }
 }
 
-/// Has each partition that is led here take a step; returns whether there may be more to do. `relief`: one of so many records of streams
-/// goes before its time.
-pub async fn keep_up(here: &impl Environment, relief: Option<u64>) -> bool {
+/// Has each partition that is led here take a step; returns whether there may be more to do.
+pub async fn keep_up(here: &impl Environment) -> bool {
     purge_tables(here);
     let led = here.view(|picture| owned(picture.led()));
-    !take_steps(here, led, &Backlog::default(), &Relief::all(relief)).await.is_empty()
+    !take_steps(here, led, &Backlog::default(), &Relief::default()).await.is_empty()
 }
 
 /// When a deleted table is purged.

@@ -325,7 +325,7 @@ impl OwnTask {
     pub fn upkeep(here: Arc<Surroundings>) -> Self {
         let keep_up = async move {
             upkeep::give_back(&*here).await;
-            upkeep::keep_up(&*here, None).await
+            upkeep::keep_up(&*here).await
         };
         Self::new(Purpose::Upkeep, keep_up)
     }

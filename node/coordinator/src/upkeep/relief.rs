@@ -29,14 +29,9 @@ pub(super) struct Relief {
 }
 
 impl Relief {
-    /// The same in all partitions.
-    pub(super) const fn all(part: Option<u64>) -> Self {
-        Self { own: part, for_followers: BTreeMap::new() }
-    }
-
     pub(super) async fn find(here: &impl Environment) -> Self {
         let full = full_followers(here);
-        let mut relief = Self::all(here.relief());
+        let mut relief = Self { own: here.relief(), ..Self::default() };
         if full.is_empty() {
             return relief;
         }

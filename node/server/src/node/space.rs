@@ -8,7 +8,7 @@
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use stator_protocol::ApiError;
@@ -25,6 +25,8 @@ const FOR_LOG: RangeInclusive<u64> = 64 << 20..=128 << 20;
 const LAST_BYTES: u64 = 96 << 20;
 /// How long an answer of the file system is believed.
 const BELIEVED_FOR: Duration = Duration::from_millis(100);
+/// In the order of their discriminants.
+const ROOMS: [DiskRoom; 4] = [DiskRoom::Enough, DiskRoom::Low, DiskRoom::VeryLow, DiskRoom::None];
 
 /// The room that is left for data.
 pub(super) struct Space {
@@ -33,15 +35,13 @@ pub(super) struct Space {
     engine: Arc<dyn Engine>,
     /// When the file system was asked last, in milliseconds since the process began; 0 for never.
     asked: AtomicU64,
-    is_low: AtomicBool,
-    is_very_low: AtomicBool,
-    is_gone: AtomicBool,
+    /// What followed from its answer, as an index of [`ROOMS`].
+    room: AtomicUsize,
 }
 
 impl Space {
     pub(super) const fn new(path: Option<PathBuf>, engine: Arc<dyn Engine>) -> Self {
-        let [is_low, is_very_low, is_gone] = [const { AtomicBool::new(false) }; 3];
-        Self { path, engine, asked: AtomicU64::new(0), is_low, is_very_low, is_gone }
+        Self { path, engine, asked: AtomicU64::new(0), room: AtomicUsize::new(0) }
     }
 
     /// Whether there is room for more data at `now`.
@@ -84,27 +84,20 @@ impl Space {
             && self.is_to_ask(now)
             && let Some((available, reserve, _)) = self.measure()
         {
-            let is_low = available < reserve;
-            if is_low != self.is_low.swap(is_low, Ordering::Relaxed) {
-                report(is_low, available, reserve);
-            }
-            self.is_very_low.store(available < reserve / 2, Ordering::Relaxed);
-            let is_gone = available < LAST_BYTES + self.engine.claimed_room();
-            if !self.is_gone.swap(is_gone, Ordering::Relaxed) && is_gone {
-                tracing::warn!(
-                    available,
-                    "the disk is full: partitions that need this node for a quorum take no writes \
-                     until it has more space"
-                );
-            }
+            let room = match available {
+                _ if available < LAST_BYTES + self.engine.claimed_room() => DiskRoom::None,
+                _ if available < reserve / 2 => DiskRoom::VeryLow,
+                _ if available < reserve => DiskRoom::Low,
+                _ => DiskRoom::Enough,
+            };
+            report(self.last_room(), room, available, reserve);
+            self.room.store(room as usize, Ordering::Relaxed);
         }
-        match [&self.is_low, &self.is_very_low, &self.is_gone].map(|it| it.load(Ordering::Relaxed))
-        {
-            [_, _, true] => DiskRoom::None,
-            [_, true, false] => DiskRoom::VeryLow,
-            [true, false, false] => DiskRoom::Low,
-            [false, false, false] => DiskRoom::Enough,
-        }
+        self.last_room()
+    }
+
+    fn last_room(&self) -> DiskRoom {
+        ROOMS.get(self.room.load(Ordering::Relaxed)).copied().unwrap_or_default()
     }
 
     /// Whether the last answer of the file system is too old. One caller asks; the others go by the answer before.
@@ -117,15 +110,24 @@ impl Space {
     }
 }
 
-fn report(is_low: bool, available: u64, reserve: u64) {
-    if is_low {
-        tracing::warn!(
+fn report(before: DiskRoom, now: DiskRoom, available: u64, reserve: u64) {
+    match (before == DiskRoom::Enough, now == DiskRoom::Enough) {
+        (true, false) => tracing::warn!(
             available,
             reserve,
             "the disk is nearly full: new data is refused until there is more space; reads and \
              deletes go on"
+        ),
+        (false, true) => {
+            tracing::info!(available, reserve, "the disk has space again: data is taken");
+        }
+        (true, true) | (false, false) => {}
+    }
+    if before != now && now == DiskRoom::None {
+        tracing::warn!(
+            available,
+            "the disk is full: partitions that need this node for a quorum take no writes until it \
+             has more space"
         );
-    } else {
-        tracing::info!(available, reserve, "the disk has space again: data is taken");
     }
 }
