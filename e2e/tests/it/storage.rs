@@ -19,8 +19,8 @@ const TABLE: &str = "aging";
 const LIMIT: Duration = Duration::from_secs(240);
 const MIB: u64 = 1 << 20;
 const ITEMS_OF_MIB: u64 = 16;
-/// Memtables of 1 MiB.
-const SMALL_MEMTABLES: &str = "memory: {writeBufferMib: 8}\n";
+/// Memtables of 1 MiB. By default the cache of each node would take a quarter of the machine, and compactions fill it.
+const SMALL_MEMORY: &str = "memory: {writeBufferMib: 8, cacheMib: 256}\n";
 
 /// It does not compress.
 fn text(key: u64) -> AttributeValue {
@@ -69,7 +69,7 @@ fn table_mib(storage: &Value) -> Vec<[u64; 2]> {
 async fn dead_bytes_are_shown_and_go_on_request() {
     const ITEMS: u64 = 16 * ITEMS_OF_MIB;
     let (_keys, encryption) = keys();
-    let mut cluster = Cluster::start_configured(3, &format!("{encryption}{SMALL_MEMTABLES}")).await;
+    let mut cluster = Cluster::start_configured(3, &format!("{encryption}{SMALL_MEMORY}")).await;
     let client = cluster.retrying_client();
     make_table(&client, TABLE, PK, None).await;
     put(&client, 0..ITEMS).await;
@@ -115,11 +115,24 @@ async fn split_large(cluster: &Cluster) {
     }
 }
 
+/// A replica that moves is not compared, so it takes another scrub. Nothing else may be found.
+async fn scrub_beside_moves(cluster: &Cluster) {
+    until_ok(LIMIT, async || {
+        let output = cluster.admin_cli(0).arg("scrub").output().await.expect("it can be started");
+        let text = String::from_utf8_lossy(&output.stdout).into_owned();
+        println!("{text}");
+        let mut findings = text.lines().filter(|line| !line.contains("are scrubbed"));
+        assert!(findings.all(|line| line.contains("was not compared")));
+        output.status.success().then_some(()).ok_or(text)
+    })
+    .await;
+}
+
 /// At the count of CI it grows to 4 times the limit, and at that of acceptance to 40 times.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_table_that_outgrows_its_keyspace_is_spread_while_it_is_written() {
     const KEYSPACE_MIB: u64 = 3;
-    let settings = format!("keyspaceMib: {KEYSPACE_MIB}\n{SMALL_MEMTABLES}");
+    let settings = format!("keyspaceMib: {KEYSPACE_MIB}\n{SMALL_MEMORY}");
     let mut cluster = Cluster::start_configured(3, &settings).await;
     let client = cluster.retrying_client();
     make_table(&client, TABLE, PK, None).await;
@@ -146,7 +159,7 @@ async fn a_table_that_outgrows_its_keyspace_is_spread_while_it_is_written() {
     })
     .await;
     check(&client, 0..table_mib * ITEMS_OF_MIB, |_| true).await;
-    cluster.admin(0, "scrub").await;
+    scrub_beside_moves(&cluster).await;
     cluster.assert_sound();
     evidence("spread", &[("mib", &table_mib), ("percent_of_mean", &percent_of_mean)]);
 }
