@@ -383,6 +383,7 @@ impl Core {
             at_once: &mut self.to_peers,
             after_sync: &mut after_sync,
             snapshots: &mut self.output.snapshots,
+            leader_changes: &mut self.output.leader_changes,
         };
         let (active, first) = self.replicas.begin_turns();
         self.gathering.decide(&self.replicas, &active, now.running);

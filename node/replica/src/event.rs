@@ -19,7 +19,7 @@ use crate::clear::Clearing;
 use crate::core::Ahead;
 use crate::entry::Effect;
 use crate::feed::FeedRequest;
-use crate::group::{Refused, Restored};
+use crate::group::{LeaderChange, Refused, Restored};
 use crate::handle::ReplicaHandle;
 use crate::machine::{Deferred, Fate};
 use crate::message::{Envelope, PeerMessage};
@@ -372,6 +372,8 @@ pub struct Output {
     pub snapshots: Vec<SnapshotOrder>,
     /// Messages of peers that no honest peer sends; some of them, if there are many.
     pub refused: Vec<Refused>,
+    /// Replicas here that have begun or ceased to lead.
+    pub leader_changes: Vec<LeaderChange>,
 }
 
 /// Refused messages that one flush reports.

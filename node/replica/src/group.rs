@@ -17,6 +17,7 @@
 mod check;
 mod election;
 mod hibernation;
+mod leader_change;
 mod leadership;
 mod log;
 mod membership;
@@ -53,6 +54,8 @@ use crate::tail::Tail;
 pub use check::{Fault, Refused};
 use election::Election;
 use hibernation::Sleep;
+use leader_change::KnownLeader;
+pub use leader_change::{LeaderCause, LeaderChange};
 use leadership::{Leadership, MAX_UNDER_WAY_BYTES};
 use log::GroupLog;
 use membership::Membership;
@@ -117,6 +120,7 @@ pub(crate) struct Group {
     membership: Membership,
     nodes: MemberNodes,
     election: Election,
+    known_leader: KnownLeader,
     sleep: Sleep,
     freshness: Freshness,
     /// Every member has the log up to here, as the leader reports.
@@ -140,6 +144,7 @@ pub(crate) struct Outbox<'a> {
     pub(crate) after_sync: &'a mut PeerBatches,
     /// Snapshots that followers need.
     pub(crate) snapshots: &'a mut Vec<SnapshotOrder>,
+    pub(crate) leader_changes: &'a mut Vec<LeaderChange>,
 }
 
 /// What one Ready brought.
@@ -422,6 +427,7 @@ impl Group {
             if let Some(soft_state) = ready.ss() {
                 let leads = soft_state.raft_state == StateRole::Leader;
                 progress.retired |= self.change_role(leads);
+                outbox.leader_changes.extend(self.note_leader());
                 progress.changed |= progress.retired || !self.membership.is_only_member();
             }
             let (free, bound) = (ready.take_messages(), ready.take_persisted_messages());

@@ -67,7 +67,7 @@ pub use event::{
     ReceivedSnapshot, Release, Replicas, Responder, Settled, Upkeep, WriteRequest,
 };
 pub use fresh::STALENESS;
-pub use group::{Fault, Refused};
+pub use group::{Fault, LeaderCause, LeaderChange, Refused};
 pub use handle::{Damage, ReadPoint, ReplicaHandle};
 pub use intents::{Intents, Located};
 pub use lag::LagLimits;
@@ -75,6 +75,6 @@ pub use machine::{ChangeLimits, ShardLimits};
 pub use message::{Envelope, PeerMessage};
 pub use proof::{ELECTION_TIMEOUT, LEASE, ProofResponder, TICK};
 pub use read::{prefetch, read, read_item};
-pub use snapshot::{PIECE_BYTES, PieceError, SnapshotInbox, SnapshotOrder};
+pub use snapshot::{PIECE_BYTES, PieceError, SnapshotCause, SnapshotInbox, SnapshotOrder};
 pub use start::{Forming, GREETED_AT_ONCE, KEEP, REMEMBER, SLEEP_AFTER, Start, StartError};
 pub use trim::{deleted, outdated, relieve, unshown};

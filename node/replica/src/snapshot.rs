@@ -51,6 +51,29 @@ pub struct SnapshotOrder {
     pub(crate) node: NodeId,
     pub(crate) address: Address,
     pub(crate) handle: Arc<ReplicaHandle>,
+    pub(crate) cause: SnapshotCause,
+}
+
+/// Why a follower needs a snapshot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SnapshotCause {
+    /// It is new, or the log no longer has the entries that it lacks.
+    CatchUp,
+    /// It is damaged, or moves to another keyspace.
+    Rebuild,
+}
+
+impl SnapshotCause {
+    /// All of them.
+    pub const ALL: [Self; 2] = [Self::CatchUp, Self::Rebuild];
+
+    /// Its name in metrics and in the log.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::CatchUp => "catch-up",
+            Self::Rebuild => "rebuild",
+        }
+    }
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -92,6 +115,16 @@ impl SnapshotOrder {
     /// The partition.
     pub fn partition(&self) -> PartitionId {
         self.handle.partition()
+    }
+
+    /// The term of the leader that sends it.
+    pub const fn term(&self) -> u64 {
+        self.address.term
+    }
+
+    /// Why it is needed.
+    pub const fn cause(&self) -> SnapshotCause {
+        self.cause
     }
 
     /// Reads what the replica's tablet holds of its partition and hands it out in pieces, each a message for the node. A piece is closed once it weighs

@@ -107,7 +107,11 @@ impl Group {
             Incoming::HeartbeatAnswer(received) => answer = Some(*received),
             Incoming::Raft(_) => self.wake(),
         }
+        let hands_over = message.hands_over();
         let message = self.checked(from, message)?;
+        if hands_over && term >= self.raft.raft.term {
+            self.known_leader.handover_term = term + 1;
+        }
         // Raft ignores what it does not want: there is nothing to do about that here.
         let _ = self.raft.step(message);
         self.draw_timeout();

@@ -20,7 +20,7 @@ use stator_model::{NodeId, ReplicaId, planted};
 
 use super::Group;
 use crate::message::HeartbeatAnswer;
-use crate::snapshot::{Address, SnapshotOrder};
+use crate::snapshot::{Address, SnapshotCause, SnapshotOrder};
 
 /// What a leader knows of damage in its group.
 #[derive(Default)]
@@ -129,7 +129,8 @@ impl Group {
         self.sent_snapshots.begin(rebuild.member);
         let (to, term) = (ReplicaId::new(rebuild.member), self.raft.raft.term);
         let address = Address { to, from: self.replica, term };
-        Some(SnapshotOrder { node, address, handle: Arc::clone(&self.handle) })
+        let (handle, cause) = (Arc::clone(&self.handle), SnapshotCause::Rebuild);
+        Some(SnapshotOrder { node, address, handle, cause })
     }
 
     fn set_rebuild(&mut self, rebuild: Option<Rebuild>) {

@@ -10,7 +10,7 @@ use stator_model::{NodeId, PartitionId, ReplicaId, planted};
 use super::wire::{self, Beat, Outgoing, Own};
 use super::{Group, Leadership};
 use crate::message::{Body, PeerBatches, RaftMessage, TimeoutNow};
-use crate::snapshot::{Address, SnapshotOrder};
+use crate::snapshot::{Address, SnapshotCause, SnapshotOrder};
 
 impl Group {
     /// Hands leadership over to the replica on that node, if this one leads.
@@ -132,8 +132,8 @@ impl Group {
                     self.sent_snapshots.begin(message.to);
                     let (to, from) = (ReplicaId::new(message.to), self.replica);
                     let address = Address { to, from, term: message.term };
-                    let handle = Arc::clone(&self.handle);
-                    snapshots.push(SnapshotOrder { node, address, handle });
+                    let (handle, cause) = (Arc::clone(&self.handle), SnapshotCause::CatchUp);
+                    snapshots.push(SnapshotOrder { node, address, handle, cause });
                 }
                 Outgoing::Nothing => {}
             }

@@ -9,6 +9,7 @@ use stator_log::LogEntry;
 use stator_model::{LogIndex, PartitionId, ReplicaId, Term, planted};
 use stator_store::state;
 
+use super::leader_change::KnownLeader;
 use super::{
     Election, Error, Group, GroupLog, Installed, MAX_UNDER_WAY_BYTES, MemberNodes, Membership,
     Restoration, SentSnapshots, Sleep, membership,
@@ -148,6 +149,7 @@ impl Group {
             sent_snapshots: SentSnapshots::default(),
             membership,
             nodes: MemberNodes::default(),
+            known_leader: KnownLeader::default(),
             election: Election::new(promised_until, seed, stands_first),
             sleep: Sleep::after(idle_ticks),
             freshness: Freshness::new(seed),

@@ -284,6 +284,35 @@ fn leadership_is_handed_over_and_the_term_has_no_lease_from_then_on() {
 }
 
 #[test]
+fn each_change_of_a_leader_is_reported_once_with_its_cause() {
+    let mut trio = Trio::with_table();
+    let (first, [second, _]) = trio.roles();
+    let partition = trio.members[first].handle("tab").partition();
+    let ids: Vec<_> = trio.members.iter().map(|member| member.id).collect();
+    let reported = |trio: &mut Trio| {
+        let mut all = Vec::new();
+        for (at, member) in trio.members.iter_mut().enumerate() {
+            let own = member.leader_changes.drain(..).filter(|it| it.partition == partition);
+            all.extend(own.map(|change| (change.cause.name(), at, change.before)));
+        }
+        all.sort_unstable();
+        all
+    };
+    assert_eq!(reported(&mut trio), [("start", first, None)]);
+
+    trio.members[first].core.step(Event::Transfer { partition, to: ids[second] });
+    trio.until("it leads", |trio| trio.members[second].leads("tab"));
+    assert_eq!(reported(&mut trio), [("handover", second, Some(ids[first]))]);
+
+    trio.isolate(second);
+    let leader = |trio: &Trio| (0..3).find(|at| trio.members[*at].leads("tab"));
+    trio.until("it has stepped down", |trio| !trio.members[second].leads("tab"));
+    trio.until("another leads", |trio| leader(trio).is_some());
+    let (third, before) = (leader(&trio).unwrap(), Some(ids[second]));
+    assert_eq!(reported(&mut trio), [("quorum-lost", second, before), ("timeout", third, before)]);
+}
+
+#[test]
 fn a_write_that_was_let_in_before_a_handover_gets_an_answer() {
     let mut trio = Trio::with_table();
     let (old, [new, _]) = trio.roles();

@@ -14,9 +14,9 @@ use stator_operation::{ItemCommand, Operation};
 use stator_replica::recover::Survivor;
 use stator_replica::{
     Answer, Applier, ApplyTask, CatalogAnswer, CatalogRequest, ChangeLimits, Core, Envelope, Event,
-    Fault, Forming, LONGEST_ENTRY, LogTask, NotDone, Now, Pace, PeerMessage, ProofRequest,
-    Published, ReplicaHandle, SnapshotInbox, SnapshotOrder, Start, TICK, WriteRequest, prefetch,
-    read_item,
+    Fault, Forming, LONGEST_ENTRY, LeaderChange, LogTask, NotDone, Now, Pace, PeerMessage,
+    ProofRequest, Published, ReplicaHandle, SnapshotInbox, SnapshotOrder, Start, TICK,
+    WriteRequest, prefetch, read_item,
 };
 use stator_store::{Engine, MemoryEngine};
 
@@ -52,6 +52,7 @@ pub(crate) struct Member {
     pub(crate) ahead: Duration,
     /// What it would not write.
     pub(crate) faults: Vec<Fault>,
+    pub(crate) leader_changes: Vec<LeaderChange>,
 }
 
 /// A message on its way.
@@ -125,6 +126,7 @@ impl Member {
             missed: Vec::new(),
             ahead: Duration::ZERO,
             faults: Vec::new(),
+            leader_changes: Vec::new(),
         }
     }
 
@@ -136,6 +138,7 @@ impl Member {
             output.refused.into_iter().partition(|it| it.from == self.id);
         assert_eq!(others, [], "no node says what cannot be");
         self.faults.extend(own.into_iter().map(|refused| refused.fault));
+        self.leader_changes.extend(output.leader_changes);
         self.log_tasks.extend(output.log);
         self.apply_tasks.extend(output.apply);
         self.snapshots.extend(output.snapshots);

@@ -10,7 +10,7 @@ use prometheus::{
 };
 use stator_catalog::Catalog;
 use stator_coordinator::SplitCause;
-use stator_replica::{Intents, Published, ReplicaHandle};
+use stator_replica::{Intents, LeaderCause, Published, ReplicaHandle, SnapshotCause};
 
 use super::{DURATIONS, counter, gauge, histogram, signed};
 use crate::clock;
@@ -25,6 +25,9 @@ pub(crate) struct ReplicaMetrics {
     waiting: IntGauge,
     throttled: IntGauge,
     splits: IntCounterVec,
+    leader_changes: IntCounterVec,
+    snapshots: IntCounterVec,
+    failed_snapshots: IntCounter,
     follower_reads: IntCounter,
     consistent_follower_reads: IntCounter,
     expired_items: IntCounter,
@@ -46,7 +49,30 @@ impl ReplicaMetrics {
                 "stator_replica_apply_waiting_bytes",
                 "Bytes of committed entries that wait to be applied to the store.",
             )?,
-            splits: splits(registry)?,
+            splits: by_cause(
+                registry,
+                "stator_replica_splits_total",
+                "Splits that this node has asked for by itself, by cause: size, heat or count.",
+                &SplitCause::ALL.map(SplitCause::name),
+            )?,
+            leader_changes: by_cause(
+                registry,
+                "stator_replica_leader_changes_total",
+                "Partitions that this node began to lead, by cause: start, handover or timeout. With quorum-lost, those \
+                 in which it stepped down.",
+                &LeaderCause::ALL.map(LeaderCause::name),
+            )?,
+            snapshots: by_cause(
+                registry,
+                "stator_replica_snapshots_sent_total",
+                "Snapshots that this node sent whole, by cause: catch-up or rebuild.",
+                &SnapshotCause::ALL.map(SnapshotCause::name),
+            )?,
+            failed_snapshots: counter(
+                registry,
+                "stator_replica_snapshots_failed_total",
+                "Snapshots that this node began to send and gave up. They are sent again.",
+            )?,
             throttled: gauge(
                 registry,
                 "stator_replica_throttled_keyspaces",
@@ -176,6 +202,19 @@ impl ReplicaMetrics {
     /// This node has had a partition split.
     pub(crate) fn split(&self, cause: SplitCause) {
         self.splits.with_label_values(&[cause.name()]).inc();
+    }
+
+    /// A replica here has begun or ceased to lead.
+    pub(crate) fn leader_changed(&self, cause: LeaderCause) {
+        self.leader_changes.with_label_values(&[cause.name()]).inc();
+    }
+
+    /// Counts a snapshot that was sent, or given up.
+    pub(crate) fn snapshot_sent(&self, cause: SnapshotCause, is_whole: bool) {
+        match is_whole {
+            true => self.snapshots.with_label_values(&[cause.name()]).inc(),
+            false => self.failed_snapshots.inc(),
+        }
     }
 
     /// More keyspaces are throttled, or fewer if `more` is negative.
@@ -365,10 +404,15 @@ fn set_highest(gauge: &GaugeVec, picture: &Published, value: fn(&ReplicaHandle) 
     }
 }
 
-fn splits(registry: &Registry) -> prometheus::Result<IntCounterVec> {
-    let help = "Splits that this node has asked for by itself, by cause: size, heat or count.";
-    let splits = IntCounterVec::new(Opts::new("stator_replica_splits_total", help), &["cause"])?;
-    SplitCause::ALL.iter().for_each(|cause| drop(splits.with_label_values(&[cause.name()])));
-    registry.register(Box::new(splits.clone()))?;
-    Ok(splits)
+/// A counter whose series are all there from the start: a rate misses the first value of one that is not.
+fn by_cause(
+    registry: &Registry,
+    name: &str,
+    help: &str,
+    causes: &[&str],
+) -> prometheus::Result<IntCounterVec> {
+    let counter = IntCounterVec::new(Opts::new(name, help), &["cause"])?;
+    causes.iter().for_each(|cause| drop(counter.with_label_values(&[cause])));
+    registry.register(Box::new(counter.clone()))?;
+    Ok(counter)
 }

@@ -18,6 +18,7 @@
 
 mod apply;
 mod core;
+mod history;
 mod log;
 mod mail;
 mod pace;
@@ -41,12 +42,14 @@ use tokio::sync::Notify;
 
 use self::apply::ApplyLoop;
 use self::core::{CoreLoop, Queues};
+use self::history::History;
 use self::log::{LogLoop, prepare_segments};
 use self::mail::Complaints;
 pub(super) use self::mail::{Held, Incoming, Outgoing};
 pub(super) use self::pace::Pace;
 pub(super) use self::persist::Durability;
 use self::persist::PersistLoop;
+use self::snapshots::Sending;
 pub(super) use self::snapshots::{Storing, carry as carry_pieces};
 use self::sweep::SweepLoop;
 use super::Space;
@@ -222,10 +225,12 @@ pub(super) fn start(
     };
     spawn("persist", Box::new(move || persist_loop.run()))?;
     let (snapshots, orders) = mpsc::channel();
+    let history =
+        || History::new(metrics.replica.clone(), Arc::clone(&picture), executor.poller().clone());
     if let Some(peers) = peers.peers().cloned() {
-        let (engine, core, picture) = (Arc::clone(&engine), events.clone(), Arc::clone(&picture));
-        let send = move || snapshots::send(&*engine, &peers, &orders, &core, pace, &picture);
-        spawn("snapshots-out", Box::new(send))?;
+        let (core, picture, history) = (events.clone(), Arc::clone(&picture), history());
+        let sending = Sending { engine, peers, core, pace, picture, history };
+        spawn("snapshots-out", Box::new(move || sending.run(&orders)))?;
     }
     let recovered = Some(persist);
     let core_loop = CoreLoop {
@@ -244,6 +249,7 @@ pub(super) fn start(
         picture: Arc::clone(&picture),
         space,
         complaints: Complaints::default(),
+        history: history(),
         metrics: metrics.replica.clone(),
         steps: steps("core"),
     };

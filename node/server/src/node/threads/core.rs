@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use stator_replica::{ApplyTask, Core, Event, LogTask, Now, Output, SnapshotOrder, TICK};
 
+use super::history::History;
 use super::mail::{Complaints, Held, Outgoing};
 use super::sweep::Unused;
 use super::{Picture, Space, fail_stop};
@@ -28,6 +29,7 @@ pub(super) struct CoreLoop {
     pub(super) picture: Arc<Picture>,
     pub(super) space: Arc<Space>,
     pub(super) complaints: Complaints,
+    pub(super) history: History,
     pub(super) metrics: ReplicaMetrics,
     pub(super) steps: Steps,
 }
@@ -106,6 +108,7 @@ impl CoreLoop {
         if !output.refused.is_empty() {
             self.complaints.report(&output.refused, &self.metrics);
         }
+        output.leader_changes.iter().for_each(|change| self.history.leader_changed(*change));
         self.queues.hand_out(output, &self.picture);
     }
 }

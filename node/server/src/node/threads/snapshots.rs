@@ -14,6 +14,7 @@ use stator_replica::{Event, PIECE_BYTES, PieceError, SnapshotInbox, SnapshotOrde
 use stator_store::Engine;
 use tokio::sync::mpsc;
 
+use super::history::{History, SnapshotOutcome};
 use super::pace::Pace;
 use super::{Picture, describe, fail_stop, report_unreadable};
 use crate::clock;
@@ -28,43 +29,52 @@ const SEND_AGAIN: Duration = Duration::from_millis(5);
 /// For so long a node may take nothing before the snapshot is given up.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Sends snapshots, one after the other, until the core has ended.
-pub(super) fn send(
-    engine: &dyn Engine,
-    peers: &Peers,
-    orders: &Receiver<Vec<SnapshotOrder>>,
-    core: &Sender<Event>,
-    mut pace: Pace,
-    picture: &Picture,
-) {
-    give_way();
-    for order in orders.iter().flatten() {
-        let (node, partition, began) = (order.node(), order.partition(), clock::running());
-        let (mut pieces, mut bytes) = (0_u64, 0_usize);
-        // It would not take it: see `Storing`.
-        let is_full = || partition != PartitionId::CATALOG && picture.load().full.contains(&node);
-        // IMPORTANT: before a view is taken. The order comes again and again, and a keyspace with a view is not compacted.
-        if is_full() {
-            let _ = core.send(order.sent(false));
-            continue;
+/// Sends snapshots, one after the other.
+pub(super) struct Sending {
+    pub(super) engine: Arc<dyn Engine>,
+    pub(super) peers: Peers,
+    pub(super) core: Sender<Event>,
+    pub(super) pace: Pace,
+    pub(super) picture: Arc<Picture>,
+    pub(super) history: History,
+}
+
+impl Sending {
+    /// Runs on a thread of its own, until the core has ended.
+    pub(super) fn run(mut self, orders: &Receiver<Vec<SnapshotOrder>>) {
+        give_way();
+        for order in orders.iter().flatten() {
+            // IMPORTANT: before a view is taken. The order comes again and again, and a keyspace with a view is not compacted.
+            let is_whole = !self.would_be_refused(&order) && self.send(&order);
+            let _ = self.core.send(order.sent(is_whole));
         }
-        pace.begin(partition, node);
-        let sent = order.send(engine, PIECE_BYTES, |piece| {
-            if is_full() {
+    }
+
+    /// See [`Storing`].
+    fn would_be_refused(&self, order: &SnapshotOrder) -> bool {
+        order.partition() != PartitionId::CATALOG
+            && self.picture.load().full.contains(&order.node())
+    }
+
+    /// Returns whether all of it was sent.
+    fn send(&mut self, order: &SnapshotOrder) -> bool {
+        let (node, partition, began) = (order.node(), order.partition(), clock::running());
+        let (engine, mut outcome) = (Arc::clone(&self.engine), SnapshotOutcome::default());
+        self.pace.begin(partition, node);
+        let sent = order.send(&*engine, PIECE_BYTES, |piece| {
+            if self.would_be_refused(order) {
                 return false;
             }
-            pieces += 1;
-            bytes += piece.len();
-            wait(pace.take(piece.len(), clock::running()));
-            put(peers, node, &piece)
+            outcome.pieces += 1;
+            outcome.bytes += piece.len();
+            wait(self.pace.take(piece.len(), clock::running()));
+            put(&self.peers, node, &piece)
         });
         let report = |error: &_| report_unreadable(partition, "a snapshot cannot be read", error);
-        let sent = sent.inspect_err(report).ok();
-        if let Some(whole) = sent {
-            let millis = clock::millis_since(began);
-            tracing::info!(%partition, to = %node, whole, pieces, bytes, millis, "snapshot sent");
-        }
-        let _ = core.send(order.sent(sent == Some(true)));
+        outcome.is_whole = sent.inspect_err(report).unwrap_or(false);
+        outcome.millis = clock::millis_since(began);
+        self.history.snapshot_sent(order, outcome);
+        outcome.is_whole
     }
 }
 
