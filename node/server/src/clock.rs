@@ -41,6 +41,11 @@ pub fn cpu() -> Duration {
     read(ClockId::ProcessCPUTime)
 }
 
+/// The same of the calling thread.
+pub fn thread_cpu() -> Duration {
+    read(ClockId::ThreadCPUTime)
+}
+
 fn read(clock: ClockId) -> Duration {
     let time = clock_gettime(clock);
     // Neither is ever negative on a clock that begins with the machine or the process.

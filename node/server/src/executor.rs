@@ -20,7 +20,7 @@ use async_task::Runnable;
 pub use async_task::Task;
 use tokio::runtime::{Builder, Handle, Runtime};
 
-use self::schedule::{Class, Help, Schedule, Step};
+use self::schedule::{Class, Help, Schedule, Step, TaskCounts};
 use crate::clock;
 
 /// How long a task may take to return once the executor ends.
@@ -141,6 +141,15 @@ impl Executor {
     /// The runtime of the poller, for tasks that never block.
     pub fn poller(&self) -> &Handle {
         &self.0.tokio
+    }
+
+    /// For how long the tasks of the poller have run.
+    pub(crate) fn poller_time(&self) -> Duration {
+        self.0.tokio.metrics().worker_total_busy_duration(0)
+    }
+
+    pub(crate) fn tasks(&self) -> TaskCounts {
+        self.0.lock().counts()
     }
 
     /// Runs work on the calling thread, with the sockets and timers of the executor.
@@ -317,6 +326,19 @@ mod tests {
         };
         thread::scope(|scope| (0..3).for_each(|_| drop(scope.spawn(client))));
         assert_eq!(done.into_inner(), 15_000);
+    }
+
+    #[test]
+    fn the_time_of_the_poller_has_its_own_tasks_but_no_requests_and_no_waits() {
+        let executor = ExecutorThreads::start(1, 1).unwrap();
+        let (short, long) = (Duration::from_millis(50), Duration::from_secs(3));
+        let hold = |time| async move {
+            let (_open, never) = mpsc::channel::<()>();
+            never.recv_timeout(time)
+        };
+        executor.block_on(executor.poller().spawn(hold(short))).unwrap().unwrap_err();
+        executor.block_on(executor.spawn(hold(long))).unwrap_err();
+        assert!((short..long).contains(&executor.poller_time()), "{:?}", executor.poller_time());
     }
 
     #[test]

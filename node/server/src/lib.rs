@@ -33,3 +33,4 @@ mod reset;
 mod sidecar;
 mod slow;
 mod turns;
+mod workload;

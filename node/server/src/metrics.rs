@@ -18,6 +18,7 @@ mod store;
 mod subscribers;
 mod tasks;
 mod triggers;
+mod workload;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -42,7 +43,9 @@ pub(crate) use self::store::StoreMetrics;
 pub(crate) use self::subscribers::register_subscribers;
 pub(crate) use self::tasks::TaskMetrics;
 pub(crate) use self::triggers::TriggerMetrics;
+pub(crate) use self::workload::WorkloadMetrics;
 use crate::slow::Slow;
+use crate::workload::Workload;
 
 /// Upper bounds in seconds: from a cached read to the longest that a client waits.
 const DURATIONS: &[f64] = &[
@@ -121,6 +124,7 @@ pub(crate) struct NodeMetrics {
     pub(crate) store: StoreMetrics,
     pub(crate) replica: ReplicaMetrics,
     pub(crate) slow: Arc<Slow>,
+    pub(crate) workload: Arc<Workload>,
     /// For metrics that are computed at a scrape.
     pub(crate) registry: Registry,
 }
@@ -233,6 +237,7 @@ impl Metrics {
             store: StoreMetrics::new(&self.registry)?,
             replica: ReplicaMetrics::new(&self.registry)?,
             slow: Arc::clone(&self.slow),
+            workload: Arc::default(),
             registry: self.registry.clone(),
         })
     }

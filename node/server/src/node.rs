@@ -62,9 +62,11 @@ use crate::lines::Lines;
 use crate::manifests::Owners;
 use crate::metrics::{
     ArchiveMetrics, Capacity, EncryptionMetrics, Metrics, NodeMetrics, RegionMetrics,
-    ReplicaMetrics, Replicas, StatementPlans, TaskMetrics, TriggerMetrics, register_subscribers,
+    ReplicaMetrics, Replicas, StatementPlans, TaskMetrics, TriggerMetrics, WorkloadMetrics,
+    register_subscribers,
 };
 use crate::regions::Dialler;
+use crate::workload::watch_disk;
 use crate::{clock, peer, random};
 
 pub(crate) use self::damage::is_damage;
@@ -311,6 +313,10 @@ impl Node {
         let tasks = TaskMetrics::new(look.clone(), Arc::clone(&shared))?;
         metrics.registry.register(Box::new(tasks))?;
         metrics.registry.register(Box::new(Capacity::new(look, shared.accounts.clone())?))?;
+        let workload = &metrics.workload;
+        let work = WorkloadMetrics::new(Arc::clone(workload), executor.clone())?;
+        metrics.registry.register(Box::new(work))?;
+        executor.poller().spawn(watch_disk(Arc::downgrade(workload)));
         let node = Self {
             id,
             start,
@@ -326,7 +332,7 @@ impl Node {
             engine,
             service,
             owners: Owners::default(),
-            busy: Arc::new(Busy::new()),
+            busy: Arc::new(Busy::new(Arc::clone(workload), executor.clone())),
             space,
             forecast,
             metrics: metrics.replica.clone(),

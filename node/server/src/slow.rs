@@ -81,9 +81,11 @@ impl Steps {
         done
     }
 
-    /// A step that began then ends now.
-    pub(crate) fn ended(&self, name: &'static str, began: Duration) {
-        self.slow.step((self.thread, name), began..clock::running());
+    /// A step that began then ends now. Returns how long it took.
+    pub(crate) fn ended(&self, name: &'static str, began: Duration) -> Duration {
+        let span = began..clock::running();
+        self.slow.step((self.thread, name), span.clone());
+        length(&span)
     }
 }
 

@@ -52,6 +52,13 @@ pub(super) enum Step<T> {
     End,
 }
 
+/// How many tasks there are to do.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TaskCounts {
+    pub(crate) queued: usize,
+    pub(crate) running: u32,
+}
+
 enum Poller {
     /// Since then.
     Absent(Duration),
@@ -205,6 +212,10 @@ impl<T> Schedule<T> {
     /// How long the watchdog waits before it looks again.
     pub(super) fn watch_interval(&self) -> Duration {
         if self.watched < self.alert_until { WATCH_OFTEN } else { WATCH_SELDOM }
+    }
+
+    pub(super) fn counts(&self) -> TaskCounts {
+        TaskCounts { queued: self.requests.len() + self.vital.len(), running: self.working }
     }
 
     pub(super) const fn is_watched(&self) -> bool {

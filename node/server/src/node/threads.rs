@@ -199,6 +199,7 @@ pub(super) fn start(
         picture: Arc::clone(&picture),
         metrics: Arc::clone(&metrics.log),
         steps: steps("log"),
+        workload: Arc::clone(&metrics.workload),
     };
     spawn("log", Box::new(move || log_loop.run()))?;
     let apply_loop = ApplyLoop {
@@ -209,6 +210,7 @@ pub(super) fn start(
         store: metrics.store.clone(),
         replica: metrics.replica.clone(),
         steps: steps("apply"),
+        workload: Arc::clone(&metrics.workload),
     };
     executor.spawn_vital(apply_loop.run()).detach();
     let sweep_loop =
@@ -252,6 +254,7 @@ pub(super) fn start(
         history: history(),
         metrics: metrics.replica.clone(),
         steps: steps("core"),
+        workload: Arc::clone(&metrics.workload),
     };
     executor.spawn_vital(core_loop.run()).detach();
     Ok((events, picture, Threads { handles }))

@@ -132,6 +132,10 @@ fn counts_move_with_what_is_done() {
     ] {
         assert!((scrape.value(series) - value).abs() < 0.5, "{series}: {}", scrape.value(series));
     }
+    for part in ["poller", "core", "log", "apply"] {
+        let series = format!(r#"stator_server_busy_seconds_total{{part="{part}"}}"#);
+        assert!(scrape.value(&series) > 0.0, "{series}");
+    }
     // By the clock, not by what is done.
     eventually("the store is synced and measured", || {
         let scrape = Scrape::of(admin);

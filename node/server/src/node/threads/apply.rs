@@ -1,5 +1,6 @@
 //! The task that carries committed entries into the store.
 
+use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
@@ -10,6 +11,7 @@ use crate::metrics::{ReplicaMetrics, StoreMetrics};
 use crate::node::mailbox::{Receiver, Sender};
 use crate::slow::Steps;
 use crate::turns::LARGE;
+use crate::workload::Workload;
 use crate::{clock, executor};
 
 /// How often a keyspace that was skipped is looked at again: the store has nothing to wait on.
@@ -30,6 +32,7 @@ pub(super) struct ApplyLoop {
     pub(super) store: StoreMetrics,
     pub(super) replica: ReplicaMetrics,
     pub(super) steps: Steps,
+    pub(super) workload: Arc<Workload>,
 }
 
 impl ApplyLoop {
@@ -81,11 +84,11 @@ impl ApplyLoop {
             executor::relieve();
         }
         let began = clock::running();
-        match self.applier.apply(began, pace) {
+        match self.workload.apply.at_disk(began, || self.applier.apply(began, pace)) {
             Ok(round) => {
-                self.steps.ended("write", began);
-                let took = round.committed.then(|| clock::running().saturating_sub(began));
-                self.store.applied(took, round.skipped);
+                let took = self.steps.ended("write", began);
+                self.workload.apply.add_work(took);
+                self.store.applied(round.committed.then_some(took), round.skipped);
                 self.replica.waits(self.applier.waiting_bytes());
                 for applied in round.applied {
                     self.replica.throttled(match &applied {

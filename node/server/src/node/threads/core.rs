@@ -15,6 +15,7 @@ use crate::metrics::ReplicaMetrics;
 use crate::node::encryption::Encryption;
 use crate::node::mailbox::{Receiver, Sender};
 use crate::slow::Steps;
+use crate::workload::Workload;
 
 /// Events that the core takes in before it flushes, at most.
 const EVENTS_A_FLUSH: usize = 4096;
@@ -32,6 +33,7 @@ pub(super) struct CoreLoop {
     pub(super) history: History,
     pub(super) metrics: ReplicaMetrics,
     pub(super) steps: Steps,
+    pub(super) workload: Arc<Workload>,
 }
 
 /// Where the core's output goes.
@@ -62,7 +64,7 @@ impl CoreLoop {
                 tick = self.core.wants_ticks().then(|| tick.unwrap_or(now.running));
             }
             self.hand_out(output);
-            self.steps.ended("work", now.running);
+            self.workload.core.add_work(self.steps.ended("work", now.running));
             if !self.take_in(tick).await {
                 return;
             }
@@ -100,7 +102,7 @@ impl CoreLoop {
             room -= 1;
             next = if room > 0 { self.inbox.next_waiting() } else { None };
         }
-        self.steps.ended("work", began);
+        self.workload.core.add_work(self.steps.ended("work", began));
         true
     }
 

@@ -8,14 +8,19 @@ use stator_log::{Log, Record, SegmentPreparer};
 use stator_replica::{Event, LogTask};
 
 use super::{Outgoing, Picture, describe, fail_stop};
+use crate::clock;
 use crate::metrics::LogMetrics;
 use crate::node::encryption::LogCipher;
 use crate::node::mailbox::{Receiver, Sender};
 use crate::priority::give_way;
 use crate::slow::Steps;
+use crate::workload::Workload;
 
 /// After this long without a batch the log says how far it is synced.
 const IDLE_MARK: Duration = Duration::from_millis(100);
+
+/// How often the thread reads its CPU time, which takes a system call.
+const MEASURE_EVERY: Duration = Duration::from_millis(10);
 
 /// The first syncs after a start should not wait for those of a spare segment.
 const FIRST_SPARE_AFTER: Duration = Duration::from_millis(10);
@@ -45,18 +50,21 @@ pub(super) struct LogLoop {
     pub(super) picture: Arc<Picture>,
     pub(super) metrics: Arc<LogMetrics>,
     pub(super) steps: Steps,
+    pub(super) workload: Arc<Workload>,
 }
 
 impl LogLoop {
     pub(super) fn run(mut self) {
         self.metrics.keeps(&self.log);
-        let mut unmarked = false;
+        let (workload, mut unmarked, mut measured) =
+            (Arc::clone(&self.workload), false, Duration::ZERO);
         loop {
             let first = match self.inbox.recv_timeout(IDLE_MARK) {
                 Ok(task) => task,
                 Err(RecvTimeoutError::Timeout) => {
                     if std::mem::take(&mut unmarked)
-                        && let Err(error) = self.log.mark()
+                        && let Err(error) =
+                            workload.log.at_disk(clock::running(), || self.log.mark())
                     {
                         fail_stop("the Raft log could not be written", &error);
                     }
@@ -64,10 +72,15 @@ impl LogLoop {
                 }
                 Err(RecvTimeoutError::Disconnected) => break,
             };
-            if let Err(error) = self.write(first) {
+            let now = clock::running();
+            if let Err(error) = workload.log.at_disk(now, || self.write(first)) {
                 fail_stop("the Raft log could not be written", &error);
             }
             unmarked = true;
+            if now >= measured + MEASURE_EVERY {
+                workload.log.set_work(clock::thread_cpu());
+                measured = now;
+            }
         }
         if let Err(error) = self.log.mark() {
             fail_stop("the Raft log could not be written", &error);
