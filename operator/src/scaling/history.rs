@@ -16,7 +16,9 @@ impl History {
         for (series, value) in sample.0 {
             let window = match series.0.subject() {
                 Subject::Units => settings.scale_in_after.max(settings.scale_out_after),
-                Subject::Node => settings.nodes_scale_in_after.max(settings.scale_out_after),
+                Subject::Node | Subject::SerialPart => {
+                    settings.nodes_scale_in_after.max(settings.scale_out_after)
+                }
                 Subject::Partition => settings.split_ahead,
             };
             let mut values = before.remove(&series).unwrap_or_default();

@@ -140,6 +140,21 @@ pub(super) mod tests {
     }
 
     #[test]
+    fn a_saturated_serial_part_asks_for_nodes_although_cores_are_idle() {
+        let nodes_for = |applier: f64| {
+            let mut sample = Sample::default();
+            for node in ["node-1", "node-10", "node-2"] {
+                sample.add((Metric::Cpu, node.to_owned()), 4.0);
+                sample.add((Metric::Cores, node.to_owned()), 32.0);
+                sample.add((Metric::Busy, format!("{node}/apply")), applier);
+                sample.add((Metric::Busy, format!("{node}/log")), 0.5);
+            }
+            after(&spec(3, &[]), 2, &sample.with_totals(f64::INFINITY))
+        };
+        assert_eq!([0.55, 0.95].map(nodes_for), [None, Some(5)]);
+    }
+
+    #[test]
     fn nodes_go_after_half_an_hour_if_the_others_keep_a_margin() {
         let six = spec(6, &["a", "b", "c"]);
         assert_eq!(

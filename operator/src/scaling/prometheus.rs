@@ -90,7 +90,9 @@ fn query(metric: Metric, selector: &str, window: Duration) -> String {
     };
     match metric.subject() {
         Subject::Units => format!("sum by ({labels}) (max by (pod,{labels}) ({values}))"),
-        Subject::Node | Subject::Partition => format!("max by ({labels}) ({values})"),
+        Subject::Node | Subject::SerialPart | Subject::Partition => {
+            format!("max by ({labels}) ({values})")
+        }
     }
 }
 

@@ -14,6 +14,7 @@ pub(super) enum Metric {
     Refused,
     Cpu,
     Cores,
+    Busy,
     Disk,
     Data,
     Replicas,
@@ -27,6 +28,8 @@ pub(super) enum Subject {
     /// The reads or the writes of a table or index. The values of all nodes are added.
     Units,
     Node,
+    /// A part of a node that can use only one core. Older nodes have no such series.
+    SerialPart,
     /// The highest value of its replicas counts.
     Partition,
 }
@@ -38,6 +41,7 @@ impl Metric {
             Self::Refused => "stator_capacity_refused_total",
             Self::Cpu => "process_cpu_seconds_total",
             Self::Cores => "stator_server_cores",
+            Self::Busy => "stator_server_busy_seconds_total",
             Self::Disk => "stator_server_disk_used_ratio",
             Self::Data => "stator_server_disk_data_ratio",
             Self::Replicas => "stator_replica_partitions",
@@ -50,6 +54,7 @@ impl Metric {
         match self {
             Self::Consumed | Self::Refused => Subject::Units,
             Self::Cpu | Self::Cores | Self::Disk | Self::Data | Self::Replicas => Subject::Node,
+            Self::Busy => Subject::SerialPart,
             Self::PartitionBytes | Self::PartitionLoad => Subject::Partition,
         }
     }
@@ -64,6 +69,7 @@ impl Metric {
         match self.subject() {
             Subject::Units => &["table", "index", "kind"],
             Subject::Node => &["pod"],
+            Subject::SerialPart => &["pod", "part"],
             Subject::Partition => &["partition"],
         }
     }
@@ -103,11 +109,14 @@ impl Sample {
     }
 
     /// Replaces the series of nodes by their [totals](TOTAL), which go on when nodes come and go. The CPU of a node counts as a part of its cores,
-    /// or of their limit.
+    /// or of their limit, unless one of its serial parts is busier.
     pub(super) fn with_totals(mut self, cpu_limit: f64) -> Self {
         let part = |(node, used): (&str, f64)| {
             let cores = self.0.get(&(Metric::Cores, node.to_owned()));
-            used / cores.map_or(1.0, |cores| cores.max(1.0)).min(cpu_limit)
+            let of_cores = used / cores.map_or(1.0, |cores| cores.max(1.0)).min(cpu_limit);
+            let is_own = |key: &str| key.split_once('/').is_some_and(|(pod, _)| pod == node);
+            let own_parts = self.of(Metric::Busy).filter(|(key, _)| is_own(key));
+            own_parts.map(|(_, busy)| busy).fold(of_cores, f64::max)
         };
         let sum = |metric| (metric, self.of(metric).map(|(_, value)| value).sum());
         // Each node has a reserve of its own, which goes with it. Older nodes do not say how much that is.
@@ -119,7 +128,9 @@ impl Sample {
             (Metric::Disk, self.of(Metric::Disk).map(data).sum()),
             sum(Metric::Replicas),
         ];
-        self.0.retain(|(metric, _), _| metric.subject() != Subject::Node);
+        self.0.retain(|(metric, _), _| {
+            !matches!(metric.subject(), Subject::Node | Subject::SerialPart)
+        });
         self.0.extend(totals.map(|(metric, total)| ((metric, TOTAL.to_owned()), total)));
         self
     }

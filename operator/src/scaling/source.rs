@@ -163,14 +163,15 @@ fn confirm(mut sample: Sample, direct: &VecDeque<Sample>) -> Result<Sample, Hold
     for series @ (metric, key) in newest.0.keys().filter(|it| it.0.subject() != Subject::Partition)
     {
         let seen: Vec<f64> = direct.iter().filter_map(|it| it.0.get(series)).copied().collect();
-        let noise =
-            if matches!(metric, Metric::Cpu | Metric::Disk | Metric::Data) { 0.05 } else { 1.0 };
+        let is_share = matches!(metric, Metric::Cpu | Metric::Busy | Metric::Disk | Metric::Data);
+        let noise = if is_share { 0.05 } else { 1.0 };
         let fits = |value: &f64| {
             let Some((lowest, highest)) = range(&seen, seen.len()) else { return false };
             (lowest / TOLERANCE - noise..=highest * TOLERANCE + noise).contains(value)
         };
         match (sample.0.get(series).map(fits), metric.subject()) {
-            (Some(true), _) => {}
+            // Prometheus may keep only the metrics that earlier operators needed.
+            (Some(true), _) | (None, Subject::SerialPart) => {}
             (None, Subject::Node) => return Err(Hold::Missing { node: key.clone() }),
             (_, Subject::Units) if seen.len() < CONFIRMING => _ = sample.0.remove(series),
             (_, _) => return Err(Hold::Implausible(*metric)),
@@ -188,6 +189,18 @@ mod tests {
     fn sample(units: Option<f64>) -> Sample {
         let units = units.map(|units| ((Metric::Consumed, "orders//read".to_owned()), units));
         Sample(units.into_iter().chain([((Metric::Cpu, "a".to_owned()), 0.5)]).collect())
+    }
+
+    #[test]
+    fn prometheus_may_lack_the_serial_parts_but_not_contradict_them() {
+        let with_busy = |busy: f64| {
+            let mut sample = sample(None);
+            sample.add((Metric::Busy, "a/log".to_owned()), busy);
+            sample
+        };
+        let direct = [0.8; 3].map(with_busy).into();
+        assert_eq!(confirm(sample(None), &direct), Ok(sample(None)));
+        assert_eq!(confirm(with_busy(0.0), &direct), Err(Hold::Implausible(Metric::Busy)));
     }
 
     #[test]
