@@ -16,6 +16,7 @@ mod doubts;
 mod handover;
 mod known;
 mod last_resort;
+mod late_writes;
 mod leaderless;
 mod load;
 mod moves;

@@ -11,8 +11,8 @@ use stator_operation::{ItemRequest, ItemWork, Operation, Reply, Request, StreamR
 use stator_protocol::ApiError;
 
 use crate::base::catalog::{self, may_be_behind};
-use crate::base::route::read;
-pub use crate::base::route::write;
+pub use crate::base::route::{Connection, write};
+use crate::base::route::{read, write_for};
 use crate::sidecars::Exchange;
 use crate::{DEADLINE, Environment, transactions};
 
@@ -29,12 +29,14 @@ pub struct Sent<'a> {
     pub guard: Option<&'a dyn Guard>,
     /// If it comes from a sidecar, what that asks for and gets beside it.
     pub sidecar: Option<&'a Exchange>,
+    /// `None` if it cannot be seen from here.
+    pub connection: Option<&'a dyn Connection>,
 }
 
 impl<'a> Sent<'a> {
     /// A request whose client does not number its tries.
     pub const fn new(operation: Operation, body: &'a [u8]) -> Self {
-        Self { operation, body, tried: None, guard: None, sidecar: None }
+        Self { operation, body, tried: None, guard: None, sidecar: None, connection: None }
     }
 
     /// Has its guard, if it has one, judge it against this catalog.
@@ -61,7 +63,7 @@ pub async fn answer(
         return Box::pin(sidecar::answer(here, request, sent, exchange)).await;
     }
     let work = check(here, request, sent).await?;
-    carry_out(here, work).await
+    carry_out(here, work, sent.connection).await
 }
 
 /// Checks a request against the tables that there are.
@@ -103,12 +105,17 @@ fn validate(
 ///
 /// # Errors
 /// What the client gets instead.
-pub async fn carry_out(here: &impl Environment, work: ItemWork) -> Result<Reply, ApiError> {
+pub async fn carry_out(
+    here: &impl Environment,
+    work: ItemWork,
+    connection: Option<&dyn Connection>,
+) -> Result<Reply, ApiError> {
     match work {
-        ItemWork::Write(command) => write(here, command).await.map(Reply::Written),
+        ItemWork::Write(command) => write_for(here, command, connection).await.map(Reply::Written),
         ItemWork::Batch(batch) => {
             // All at once: those of one partition then share an entry of its log.
-            let writes = batch.commands().map(|command| write(here, command.into()));
+            let writes =
+                batch.commands().map(|command| write_for(here, command.into(), connection));
             let results = here.all(writes.collect()).await;
             batch.reply(results)
         }

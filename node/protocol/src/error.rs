@@ -256,6 +256,13 @@ impl ApiError {
         Self::new(ErrorCode::ServiceUnavailable, message)
     }
 
+    /// Only a client that has closed just its sending side gets to see this.
+    pub fn abandoned() -> Self {
+        let message = "The request was not done: it had to wait, and its client has closed the \
+                       connection; try again";
+        Self::new(ErrorCode::ServiceUnavailable, message)
+    }
+
     /// The node keeps what is left of its disk for itself. The service has no such error; SDKs try this
     /// one again, which is right once there is room again.
     pub fn disk_full() -> Self {

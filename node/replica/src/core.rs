@@ -447,8 +447,7 @@ impl Replica {
             && self.group.may_evaluate()
             && !self.group.is_full()
             && !self.machine.has_had_its_turn()
-            && let Some(mut draft) =
-                self.machine.draft(now.wall, self.group.handle(), self.group.room())
+            && let Some(mut draft) = self.machine.draft(now, self.group.handle(), self.group.room())
         {
             if draft.is_void() {
                 let settled = match planted!(RefusedBeforeCommit) {

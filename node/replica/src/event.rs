@@ -81,6 +81,8 @@ pub struct WriteRequest {
     pub command: Box<ItemCommand>,
     /// The item as read on the way here.
     pub prefetched: Prefetched,
+    /// From then on it is not proposed: its client may have sent later writes.
+    pub deadline: Duration,
     /// Where the answer goes.
     pub responder: Responder,
 }

@@ -13,7 +13,7 @@ mod table;
 use std::collections::VecDeque;
 
 use stator_catalog::{Outcome, Refusal};
-use stator_model::{LogIndex, NodeId, UnixMillis};
+use stator_model::{LogIndex, NodeId};
 use stator_operation::Written;
 use stator_protocol::ApiError;
 use stator_store::state::PartitionState;
@@ -24,7 +24,9 @@ pub(crate) use table::{Configuration, TableMachine};
 
 use crate::apply::CommittedEntry;
 use crate::entry::{Room, WriteSet};
-use crate::event::{Answer, CatalogAnswer, CatalogResponder, NotDone, Responder, WriteRequest};
+use crate::event::{
+    Answer, CatalogAnswer, CatalogResponder, NotDone, Now, Responder, WriteRequest,
+};
 use crate::feed::FeedResponder;
 use crate::group::Error;
 use crate::handle::ReplicaHandle;
@@ -123,14 +125,9 @@ impl Machine {
     }
 
     /// Evaluates the next queued commands, as many as there is room for in one entry.
-    pub(crate) fn draft(
-        &mut self,
-        now: UnixMillis,
-        handle: &ReplicaHandle,
-        room: Room,
-    ) -> Option<Draft> {
+    pub(crate) fn draft(&mut self, now: Now, handle: &ReplicaHandle, room: Room) -> Option<Draft> {
         match self {
-            Self::Catalog(machine) => machine.draft(now, room),
+            Self::Catalog(machine) => machine.draft(now.wall, room),
             Self::Table(machine) => machine.draft(now, &handle.index_statuses(), room),
         }
     }

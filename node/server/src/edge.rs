@@ -10,6 +10,7 @@
 //!
 //! HTTP is read and written here, and not by hyper: ADR 22 has the reasons.
 
+mod abandoned;
 mod answer;
 mod body;
 mod budget;

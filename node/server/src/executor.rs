@@ -7,11 +7,12 @@
 //! IMPORTANT: what may block, as on the store, is started with [`Executor::spawn`]. A task of `tokio::spawn` runs in the poller, and
 //! no socket is read until it returns.
 
+mod pauses;
 mod schedule;
 
 use std::cell::OnceCell;
 use std::future::poll_fn;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, mpsc};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak, mpsc};
 use std::task::Poll;
 use std::time::Duration;
 use std::{io, thread};
@@ -20,6 +21,7 @@ use async_task::Runnable;
 pub use async_task::Task;
 use tokio::runtime::{Builder, Handle, Runtime};
 
+use self::pauses::{BEAT_EVERY, Pauses};
 use self::schedule::{Class, Help, Schedule, Step, TaskCounts};
 use crate::clock;
 
@@ -40,6 +42,7 @@ struct Shared {
     schedule: Mutex<Schedule<Runnable>>,
     watchdog: Condvar,
     tokio: Handle,
+    pauses: Pauses,
 }
 
 /// The threads of an [`Executor`]. When this is dropped, they end, and so do its tasks.
@@ -61,7 +64,9 @@ impl ExecutorThreads {
             schedule: Mutex::new(Schedule::new(nodes * requests)),
             watchdog: Condvar::new(),
             tokio: runtime.handle().clone(),
+            pauses: Pauses::new(clock::running()),
         }));
+        runtime.spawn(beat(Arc::downgrade(&executor.0)));
         let (runtime, (runs, running)) = (Arc::new(runtime), mpsc::channel());
         let threads =
             Self { executor, runtime: Some(Arc::clone(&runtime)), running: running.into() };
@@ -166,6 +171,19 @@ impl Executor {
 /// The calling task will keep its thread for long: another thread takes over the sockets and the tasks that wait.
 pub(crate) fn relieve() {
     CURRENT.with(|current| current.get().map(|executor| executor.0.change(Schedule::relieve)));
+}
+
+/// The earliest time at which something has arrived that the calling task reads from a socket `now`. That is before `now` only during
+/// the `backlog` after a pause.
+pub(crate) fn earliest_arrival(now: Duration, backlog: Duration) -> Duration {
+    CURRENT
+        .with(|current| current.get().map_or(now, |it| it.0.pauses.earliest_arrival(now, backlog)))
+}
+
+async fn beat(shared: Weak<Shared>) {
+    while shared.upgrade().inspect(|shared| shared.pauses.beat(clock::running())).is_some() {
+        tokio::time::sleep(BEAT_EVERY).await;
+    }
 }
 
 /// Not under the lock, which a woken thread needs first.

@@ -54,7 +54,7 @@ pub async fn answer(
             let work = items::check(here, request, sent).await?;
             here.concerns(tables_of(&work).first().copied());
             here.step().await;
-            items::carry_out(here, work).await
+            items::carry_out(here, work, None).await
         }
         Request::Stream(request) => items::stream(here, request, sent).await,
         Request::DescribeTable(_)
@@ -85,7 +85,7 @@ pub async fn about_tables(
         return Err(ApiError::table_not_found());
     }
     here.step().await;
-    items::carry_out(&*here, work).await
+    items::carry_out(&*here, work, None).await
 }
 
 /// The lives of the tables that a request means. Reads and batches of these clients have one.

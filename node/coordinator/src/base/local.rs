@@ -140,7 +140,8 @@ async fn ask_core(
         partition,
         command,
         prefetched,
-        // The caller may not wait any more; the write goes on.
+        deadline,
+        // The caller may not wait any more; a write that is proposed goes on.
         responder: Box::new(move |outcome| drop(answer.send(outcome))),
     };
     if !env.send(Event::Write(request)) {

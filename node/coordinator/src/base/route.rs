@@ -1,5 +1,6 @@
 //! Takes a write or a read to the replica that answers it, on this node or on another.
 
+use std::fmt::Debug;
 use std::time::Duration;
 
 use stator_operation::{ItemCommand, Written};
@@ -14,11 +15,29 @@ use crate::{DEADLINE, Environment, Known, Observation, look_up, submit};
 /// hands over, and else within a second.
 const NO_LEADER: Backoff = Backoff::between(Duration::from_millis(2), Duration::from_millis(32));
 
+/// The connection on which a request came.
+pub trait Connection: Debug + Sync {
+    /// Whether the request has waited for long, and its client has left. That may have sent later writes by way of another node.
+    fn is_abandoned(&self) -> bool;
+}
+
 /// Carries a command on an item out, wherever its partition is led.
 ///
 /// # Errors
 /// What the client gets instead.
-pub async fn write(env: &impl Environment, command: Box<ItemCommand>) -> Result<Written, ApiError> {
+pub fn write(
+    env: &impl Environment,
+    command: Box<ItemCommand>,
+) -> impl Future<Output = Result<Written, ApiError>> {
+    write_for(env, command, None)
+}
+
+/// The same for a client. A write that has had to wait is not sent once it is abandoned.
+pub(crate) async fn write_for(
+    env: &impl Environment,
+    command: Box<ItemCommand>,
+    connection: Option<&dyn Connection>,
+) -> Result<Written, ApiError> {
     let deadline = env.now() + DEADLINE;
     let mut route = WriteRoute::new(command, deadline);
     let mut backoff = NO_LEADER;
@@ -26,7 +45,12 @@ pub async fn write(env: &impl Environment, command: Box<ItemCommand>) -> Result<
         let step = env.view(|view| route.next(&view.catalog, &Known::new(env, view), env.now()));
         match step {
             WriteStep::Done(result) => return result,
-            WriteStep::Wait => env.changed(backoff.next_pause()).await,
+            WriteStep::Wait => {
+                env.changed(backoff.next_pause()).await;
+                if connection.is_some_and(Connection::is_abandoned) {
+                    return Err(ApiError::abandoned());
+                }
+            }
             WriteStep::Forward { node, command, remaining } => {
                 let attempt = Box::pin(remote::write(env, node, command, remaining)).await;
                 route.answered(attempt);

@@ -36,7 +36,7 @@ pub(super) async fn answer(
         let keep = (may_keep && result.is_ok()).then_some(keep);
         (result, keep)
     } else {
-        (items::carry_out(env, work).await, None)
+        (items::carry_out(env, work, sent.connection).await, None)
     };
     let leader = partition.and_then(|partition| {
         let node = env.view(|view| Known::new(env, view).leader(partition))?;

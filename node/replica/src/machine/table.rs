@@ -20,7 +20,7 @@ use self::staged::{Totals, stage, stage_local};
 use super::changes::{self, ChangeLimits};
 use super::{Deferred, Draft, WriteQueue};
 use crate::entry::{Room, WriteSet};
-use crate::event::{Answer, NotDone, Upkeep, WriteRequest};
+use crate::event::{Answer, NotDone, Now, Upkeep, WriteRequest};
 use crate::feed::{self, FeedRequest};
 use crate::handle::ReplicaHandle;
 use crate::intents::Intents;
@@ -223,7 +223,7 @@ impl TableMachine {
     /// Evaluates what is queued, as far as there is room; `index_statuses` is how far global indexes are.
     pub(super) fn draft(
         &mut self,
-        now: UnixMillis,
+        Now { wall: now, running }: Now,
         index_statuses: &[IndexStatus],
         mut room: Room,
     ) -> Option<Draft> {
@@ -285,6 +285,10 @@ impl TableMachine {
             && self.looked_at < LOOKED_AT
             && let Some(request) = self.queue.pop_front()
         {
+            if running >= request.deadline {
+                request.refuse(NotDone::Busy);
+                continue;
+            }
             let place = (self.partition, now);
             self.looked_at +=
                 leading.evaluate(request, place, &mut staged, &mut writes, &mut deferred);

@@ -37,6 +37,21 @@ fn three_nodes_form_a_cluster_and_a_write_reaches_all_of_them() {
 }
 
 #[test]
+fn a_write_that_has_waited_past_its_deadline_is_not_proposed() {
+    let mut trio = Trio::with_table();
+    let (leader, _) = trio.roles();
+    let [in_time, late] = [("in time", 2 * TICK), ("late", TICK)].map(|(key, remaining)| {
+        let command = trio.members[leader].put_command(key, "1");
+        trio.members[leader].submit_until(command, trio.time + remaining)
+    });
+    trio.time += TICK;
+    trio.run();
+    assert!(is_done(&in_time));
+    assert_eq!(not_done(&late), Some(NotDone::Busy));
+    assert_eq!(trio.members[leader].stored("late"), None);
+}
+
+#[test]
 fn leaders_of_new_partitions_are_spread_and_there_at_once() {
     let mut trio = Trio::with_table();
     let began = trio.time;

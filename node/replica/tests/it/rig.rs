@@ -190,8 +190,14 @@ impl Rig {
         prefetched: Prefetched,
     ) -> Slot<Answer> {
         let (slot, responder) = slot();
-        let command = Box::new(command);
-        self.core.step(Event::Write(WriteRequest { partition, command, prefetched, responder }));
+        let (command, deadline) = (Box::new(command), std::time::Duration::MAX);
+        self.core.step(Event::Write(WriteRequest {
+            partition,
+            command,
+            prefetched,
+            deadline,
+            responder,
+        }));
         slot
     }
 

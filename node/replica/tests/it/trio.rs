@@ -252,11 +252,25 @@ impl Member {
     }
 
     pub(crate) fn submit(&mut self, command: ItemCommand) -> Slot<Answer> {
+        self.submit_until(command, Duration::MAX)
+    }
+
+    pub(crate) fn submit_until(
+        &mut self,
+        command: ItemCommand,
+        deadline: Duration,
+    ) -> Slot<Answer> {
         let handle = self.handle(&command.description().name);
         let prefetched = prefetch(self.engine.as_ref(), &handle, &command).unwrap();
         let (slot, responder) = slot();
         let (partition, command) = (handle.partition(), Box::new(command));
-        self.core.step(Event::Write(WriteRequest { partition, command, prefetched, responder }));
+        self.core.step(Event::Write(WriteRequest {
+            partition,
+            command,
+            prefetched,
+            deadline,
+            responder,
+        }));
         slot
     }
 

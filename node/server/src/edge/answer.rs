@@ -15,6 +15,7 @@ use stator_protocol::signature::BodyHash;
 use stator_protocol::{ApiError, ContentType, Credentials, JsonWriter, Target, is_json};
 use tracing::Instrument;
 
+use super::abandoned::Arrival;
 use super::body::{self, Body, BodyError, Incoming};
 use super::budget::Hold;
 use super::connection::Peer;
@@ -56,10 +57,12 @@ impl<S: Service> Edge<S> {
             Box::pin(self.answer_form((head, body), (client, &origin), &request_id)).await
         } else {
             match self.receive((head, body), (client, &origin), &mut hold).await {
-                Ok((body, caller)) => {
+                Ok((content, caller)) => {
+                    let arrival = &Arrival::now(body.socket(), record.unread);
                     let span = tracing::debug_span!("request", request_id);
-                    let (body, visit) = (&body, visit.as_ref());
-                    let request = Received { head, body, client, caller, origin, label, visit };
+                    let (body, visit) = (&content, visit.as_ref());
+                    let request =
+                        Received { head, body, arrival, client, caller, origin, label, visit };
                     pin!(self.route(request, &mut record)).instrument(span).await
                 }
                 Err(refused) => refused,
@@ -209,7 +212,7 @@ impl<S: Service> Edge<S> {
 
     async fn run(
         self: &Arc<Self>,
-        Received { head, body, client, caller, origin, label, visit }: Received<'_>,
+        Received { head, body, arrival, client, caller, origin, label, visit }: Received<'_>,
         record: &mut Record<'_>,
     ) -> Result<Vec<u8>, ApiError> {
         let target = head.single(Field::Target);
@@ -229,6 +232,9 @@ impl<S: Service> Edge<S> {
                 return Err(if is_json { error } else { ApiError::unparsable() });
             }
         };
+        if arrival.was_abandoned_when_read() {
+            return Err(ApiError::abandoned());
+        }
         let came = origin.at;
         let permit = Permit::new(caller, origin, (operation, label), Arc::clone(&self.audit));
         let region = || signed_for(head.single(Field::Authorization)?);
@@ -256,13 +262,21 @@ impl<S: Service> Edge<S> {
             let (edge, body, visit) = (Arc::clone(self), body.share(), visit.cloned());
             let work = Box::pin(async move {
                 let sidecar = visit.as_ref().map(|visit| &visit.exchange);
-                let sent = Sent { operation, body: &body, tried, guard: Some(&permit), sidecar };
+                let sent =
+                    Sent { tried, guard: Some(&permit), sidecar, ..Sent::new(operation, &body) };
                 edge.service.call(request, sent).await.map(|reply| to_json(&reply))
             });
             Box::pin(self.apart.work(client, patience, work)).await
         } else {
             let sidecar = visit.map(|visit| &visit.exchange);
-            let sent = Sent { operation, body, tried, guard: Some(&permit), sidecar };
+            let sent = Sent {
+                operation,
+                body,
+                tried,
+                guard: Some(&permit),
+                sidecar,
+                connection: Some(arrival),
+            };
             if !may_answer_much {
                 return self.service.call(request, sent).await.map(|reply| to_json(&reply));
             }
@@ -304,6 +318,7 @@ impl<S: Service> Edge<S> {
 struct Received<'a> {
     head: &'a Head<'a>,
     body: &'a Body<'a>,
+    arrival: &'a Arrival<'a>,
     client: &'a Client,
     caller: Arc<Caller>,
     origin: Origin,

@@ -90,6 +90,10 @@ impl<'a, 's> Incoming<'a, 's> {
         self.early.len()
     }
 
+    pub(super) const fn socket(&self) -> &Socket {
+        self.socket
+    }
+
     /// Whether all of it has left the socket.
     pub(super) const fn is_read(&self) -> bool {
         self.is_read

@@ -1,7 +1,8 @@
 //! One connection: HTTP/1.1, one request after the other.
 //!
 //! A small request takes one call to read and one to write. It is read where it lies, and answered by the task that read it.
-//! Nothing is read while an answer is made: a client that has finished sending, or has gone, does not cancel its request.
+//! Nothing is read while an answer is made: a client that has finished sending, or has gone, does not cancel a request that has
+//! begun. One that has had to wait is [not begun](super::abandoned).
 
 use std::future::poll_fn;
 use std::io::{self, Write as _};

@@ -19,7 +19,7 @@ pub(super) struct Record<'a> {
     stopwatch: &'a Stopwatch,
     began: Reading,
     /// How long its head has waited for a thread.
-    unread: Duration,
+    pub(super) unread: Duration,
     pub(super) operation: Option<Operation>,
 }
 

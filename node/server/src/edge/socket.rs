@@ -8,8 +8,11 @@ use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
 use bytes::Buf;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use futures_util::FutureExt as _;
+use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf, Ready};
+use tokio::net::TcpStream;
 use tokio::time::Sleep;
+use tokio_rustls::server::TlsStream;
 
 use super::limits::Limits;
 use crate::clock;
@@ -19,9 +22,23 @@ use crate::metrics::Metrics;
 pub(super) const PIECE_BYTES: usize = 64 * 1024;
 
 /// TCP, or TLS on it.
-pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Sync + Unpin {
+    /// Whether the poller has seen the end of what the client sends. It reads nothing.
+    fn is_closed_by_client(&self) -> bool;
+}
 
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+impl Stream for TcpStream {
+    fn is_closed_by_client(&self) -> bool {
+        let ready = self.ready(Interest::READABLE).now_or_never();
+        ready.is_some_and(|ready| ready.is_ok_and(Ready::is_read_closed))
+    }
+}
+
+impl Stream for TlsStream<TcpStream> {
+    fn is_closed_by_client(&self) -> bool {
+        self.get_ref().0.is_closed_by_client()
+    }
+}
 
 /// See the module.
 pub(super) struct Socket {
@@ -121,6 +138,11 @@ impl Socket {
             self.wait_until(cx, stuck.min(unread.deadline())).map(Err)
         })
         .await
+    }
+
+    /// See [`Stream::is_closed_by_client`].
+    pub(super) fn is_closed_by_client(&self) -> bool {
+        self.stream.is_closed_by_client()
     }
 
     /// Says that nothing more comes.

@@ -27,9 +27,9 @@ use super::Node;
 use super::ask::Others;
 use super::call_message::{CallMessage, Kind};
 use super::membership::{ControlMessage, Registration};
-use crate::clock;
 use crate::peer::{Lane, Message};
 use crate::turns::{Apart, LARGE, Turns, threads};
+use crate::{clock, executor};
 
 /// Kibibytes of questions in hand, at most: half of the lane's room, so that answers always find some.
 const QUESTIONS_KIB: usize = 64 << 10;
@@ -37,6 +37,9 @@ const QUESTIONS_KIB: usize = 64 << 10;
 const ANSWER_BYTES: usize = 128 << 20;
 /// How long to wait before an answer is sent again that was not taken: the stream back may not stand yet.
 const SEND_AGAIN: Duration = Duration::from_millis(20);
+
+/// How long it takes to read what other nodes have sent during a pause.
+const BACKLOG: Duration = Duration::from_millis(200);
 
 /// Answers other nodes. See the module.
 pub(super) struct Answering {
@@ -104,9 +107,11 @@ impl Answering {
             let _ = self.others.peers().send(from, Lane::Forward, busy(number));
             return;
         };
-        let this = Arc::clone(self);
+        // What has waited for its turn, or in the socket, has less time left.
+        let (this, came) =
+            (Arc::clone(self), executor::earliest_arrival(clock::running(), BACKLOG));
         let answer = async move {
-            let answer = this.answer(from, question, bytes).await;
+            let answer = this.answer(from, question, bytes, came).await;
             this.send(from, CallMessage { kind: Kind::Answer, number, bytes: answer }).await;
             drop((held, message));
         };
@@ -121,9 +126,13 @@ impl Answering {
         self.unsent.fetch_sub(length, Ordering::Relaxed);
     }
 
-    async fn answer(self: &Arc<Self>, from: NodeId, question: Rpc, bytes: Bytes) -> Bytes {
-        // What has to wait for its turn has less time left.
-        let came = clock::running();
+    async fn answer(
+        self: &Arc<Self>,
+        from: NodeId,
+        question: Rpc,
+        bytes: Bytes,
+        came: Duration,
+    ) -> Bytes {
         if let Rpc::Write | Rpc::Read = question {
             self.node.busy.serves();
         }

@@ -62,6 +62,12 @@ impl AsyncWrite for Socket {
     }
 }
 
+impl Stream for Socket {
+    fn is_closed_by_client(&self) -> bool {
+        true
+    }
+}
+
 struct Unavailable;
 
 impl Service for Unavailable {
