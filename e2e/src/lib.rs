@@ -8,7 +8,6 @@
 pub mod certificates;
 pub mod client;
 #[cfg(target_os = "linux")]
-pub mod clock;
 pub mod cluster;
 pub mod consumer;
 pub mod disk;
@@ -22,6 +21,7 @@ pub mod oracle;
 pub mod partitions;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub mod power_loss;
+pub mod preload;
 pub mod provider;
 pub mod random;
 pub mod read_paths;

@@ -3,6 +3,101 @@
 groups:
 - name: stator
   rules:
+  # 1 for a namespace whose nodes are gone on purpose: an operator has suspended its NodePool, or has seen it deleted.
+  - record: namespace:stator_stopped:bool
+    expr: >-
+      group by (namespace) (label_replace(
+      stator_operator_objects{kind="NodePool", reason="Suspended"}
+      or (max_over_time(stator_operator_objects{kind="NodePool"}[1d])
+      unless on (object_namespace) stator_operator_objects{kind="NodePool"})
+      and on () stator_operator_works == 1,
+      "namespace", "$1", "object_namespace", "(.+)"))
+  - alert: StatorDatabaseDown
+    # Not by `up`: a pod without a host is no target.
+    expr: >-
+      max by (namespace) (max_over_time(stator_replica_partitions_serving[1d])) > 0
+      unless on (namespace) stator_replica_partitions_serving > 0
+      unless on (namespace) namespace:stator_stopped:bool
+    for: 2m
+    labels: {severity: critical}
+    annotations:
+      summary: No node in {{ $labels.namespace }} serves
+      description: >-
+        No table can be read or written. Most nodes are down or cut off. Bring their hosts and disks back:
+        kubectl get nodepools,pods --namespace {{ $labels.namespace }} --output wide
+      runbook_url: docs/operations/monitoring.md#the-database-or-a-node-is-down
+  - alert: StatorNodeDown
+    # A restart takes less.
+    expr: >-
+      count by (namespace, peer) (stator_server_peer_unreached)
+      > on (namespace) group_left count by (namespace) (stator_replica_partitions) / 2
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.peer }} in {{ $labels.namespace }} is not reached by most other nodes"
+      description: >-
+        Its partitions have no replica to spare. Find out why it does not run, or what cuts it off:
+        kubectl describe pod --namespace {{ $labels.namespace }} {{ $labels.peer }}
+      runbook_url: docs/operations/monitoring.md#the-database-or-a-node-is-down
+  - alert: StatorDiskHangs
+    expr: >-
+      max by (namespace, pod) (stator_server_disk_wait_seconds) > 20
+    labels: {severity: critical}
+    annotations:
+      summary: "The disk of {{ $labels.pod }} in {{ $labels.namespace }} hangs"
+      description: >-
+        Its replicas take no writes. Restart no other node, and look at its volume and its host:
+        kubectl describe pod --namespace {{ $labels.namespace }} {{ $labels.pod }}
+      runbook_url: docs/operations/monitoring.md#a-disk-hangs
+  - alert: StatorRequestsFail
+    expr: >-
+      sum by (namespace) (rate(stator_server_requests_total{outcome="server_error"}[5m]))
+      / sum by (namespace) (rate(stator_server_requests_total[5m])) > 0.01
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $value | humanizePercentage }} of the requests in {{ $labels.namespace }} fail"
+      description: >-
+        Partitions have no quorum, disks are full, or nodes are overloaded. The status names the first two:
+        kubectl stator status --namespace {{ $labels.namespace }}
+      runbook_url: docs/operations/monitoring.md#requests-fail-are-slow-or-are-throttled
+  - alert: StatorRequestsSlow
+    expr: >-
+      histogram_quantile(0.99, sum by (namespace, le)
+      (rate(stator_server_request_duration_seconds_bucket{operation=~"(Get|Put|Update|Delete)Item"}[5m]))) > 0.25
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: One request for an item in a hundred takes over {{ $value | humanizeDuration }} in {{ $labels.namespace }}
+      description: >-
+        Disks are slow, or nodes are saturated. This shows where the slowest requests have waited:
+        kubectl stator admin slow --namespace {{ $labels.namespace }}
+      runbook_url: docs/operations/monitoring.md#requests-fail-are-slow-or-are-throttled
+  - alert: StatorRequestsThrottled
+    # Auto-scaling has had its time by then.
+    expr: >-
+      sum by (namespace) (rate(stator_server_errors_total{code=~"ProvisionedThroughputExceededException|ThrottlingException"}[5m]))
+      / sum by (namespace) (rate(stator_server_requests_total[5m])) > 0.01
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $value | humanizePercentage }} of the requests in {{ $labels.namespace }} are throttled"
+      description: >-
+        Raise the units of the tables whose stator_capacity_refused_total rises. If there is none, the stores or
+        global indexes do not keep up with the writes: add nodes.
+      runbook_url: docs/operations/monitoring.md#requests-fail-are-slow-or-are-throttled
+  - alert: StatorFrequentElections
+    # One failed node causes an election in each of its partitions, so this counts periods with elections.
+    expr: >-
+      count_over_time(
+      (sum by (namespace) (increase(stator_replica_leader_changes_total{cause="timeout"}[2m])) > 0)[1h:2m]) >= 4
+    labels: {severity: warning}
+    annotations:
+      summary: Leaders in {{ $labels.namespace }} have failed in {{ $value }} periods of the last hour
+      description: >-
+        Each election stops writes for a second or two. A node crashes or lacks CPU, or its links fail. It is named as `before`:
+        kubectl logs --namespace {{ $labels.namespace }} --selector app.kubernetes.io/component=node --tail -1 | grep timeout
+      runbook_url: docs/operations/monitoring.md#elections
   - alert: StatorPartitionsWithoutLeader
     expr: sum by (object_namespace) (stator_operator_objects{reason="PartitionsWithoutLeader"}) > 0
     for: 5m
@@ -254,4 +349,4 @@ groups:
       description: >-
         Databases continue to serve, but tables are not created or changed, and nodes are not added or restarted. Look at the operator's pods
         and their logs: kubectl get pods --all-namespaces --selector app.kubernetes.io/name=stator,app.kubernetes.io/component=operator
-      runbook_url: docs/start/kubernetes.md#monitoring
+      runbook_url: docs/operations/monitoring.md#alerts

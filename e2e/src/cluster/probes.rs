@@ -43,13 +43,20 @@ impl Cluster {
         page.lines().find_map(value).unwrap_or_else(|| panic!("no {name} in:\n{page}"))
     }
 
+    /// Where a member serves its metrics.
+    ///
+    /// # Panics
+    /// If there is no such member.
+    pub fn admin_address(&self, at: usize) -> SocketAddr {
+        (self.members.get(at).expect("the cluster has this member").address, ADMIN_PORT).into()
+    }
+
     /// All metrics of a member.
     ///
     /// # Panics
     /// If it does not answer.
     pub async fn metrics(&self, at: usize) -> String {
-        let address = self.members.get(at).expect("the cluster has this member").address;
-        let mut stream = TcpStream::connect((address, ADMIN_PORT)).await.expect("the node runs");
+        let mut stream = TcpStream::connect(self.admin_address(at)).await.expect("the node runs");
         stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await.expect("it is read");
         let mut page = String::new();
         stream.read_to_string(&mut page).await.expect("the node answers");

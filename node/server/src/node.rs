@@ -34,11 +34,11 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use stator_archive::Scratch;
-use stator_catalog::Catalog;
 use stator_catalog::balance::Floors;
+use stator_catalog::{Catalog, NodeDescription, NodeState};
 use stator_coordinator::{
-    ArchiveSettings, Intervals, PARTITION_BYTES, RegionSettings, Settings, Shared,
-    TransactionSettings, TransferSettings, leader_of,
+    ArchiveSettings, Environment as _, Intervals, PARTITION_BYTES, RegionSettings, Settings,
+    Shared, TransactionSettings, TransferSettings, leader_of,
 };
 use stator_model::insights::InsightsMode;
 use stator_model::{NodeId, PartitionId, ReplicaId, STREAM_KEPT_MILLIS, StartNumber};
@@ -367,6 +367,16 @@ impl Node {
     /// What `look` finds in the catalog as it is now.
     pub(crate) fn look<T>(&self, look: impl FnOnce(&Catalog) -> T) -> T {
         look(&self.picture.load().catalog)
+    }
+
+    /// The names of the nodes that should run, and to which this one has no link.
+    fn unreached(&self) -> Vec<String> {
+        let is_unreached = |node: &&Arc<NodeDescription>| {
+            node.id != self.id && node.state != NodeState::Lost && !self.is_up(node.id)
+        };
+        self.look(|catalog| {
+            catalog.nodes().filter(is_unreached).map(|it| it.name.clone()).collect()
+        })
     }
 
     /// The name of a table of this cluster that a request names.

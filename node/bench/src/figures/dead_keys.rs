@@ -32,7 +32,7 @@ const JOBS_OF_ROUND: usize = 10_000;
 const REST: Duration = Duration::from_millis(3);
 /// A node closes a connection that is idle for two minutes.
 const LONGEST_IDLE: Duration = Duration::from_secs(60);
-const CLOCK_SOURCE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../e2e/clock/ahead.c");
+const CLOCK_SOURCE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../e2e/preload/ahead.c");
 
 /// A node, and the CPU time of the reads that were measured at it.
 struct Reader {

@@ -33,7 +33,7 @@ use super::threads::{Incoming, Outgoing, Storing, carry_pieces, fail_stop};
 use super::{Error, Node, Running};
 use crate::config::{Config, Intervals, Repair};
 use crate::executor::Executor;
-use crate::metrics::{Metrics, NodeMetrics};
+use crate::metrics::{Metrics, NodeMetrics, UnreachedPeers};
 use crate::peer::{self, KnownNode, Message, Peers, Security};
 use crate::turns::Apart;
 
@@ -255,6 +255,9 @@ impl Candidate {
 
         // Nothing else has set it.
         let _ = self.node.set(Arc::downgrade(&node));
+        let running = Arc::downgrade(&node);
+        let unreached = move || running.upgrade().map(|node| node.unreached()).unwrap_or_default();
+        self.metrics.registry.register(Box::new(UnreachedPeers::new(unreached)?))?;
 
         let storing = Storing {
             engine: Arc::clone(&node.engine),
