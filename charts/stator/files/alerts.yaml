@@ -49,6 +49,18 @@ groups:
         Its replicas take no writes. Restart no other node, and look at its volume and its host:
         kubectl describe pod --namespace {{ $labels.namespace }} {{ $labels.pod }}
       runbook_url: docs/operations/monitoring.md#a-disk-hangs
+  - alert: StatorNodeInTrouble
+    expr: max by (namespace, pod, cause, peer) (stator_server_trouble_timestamp_seconds)
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: >-
+        {{ $labels.pod }} in {{ $labels.namespace }} half works: {{ $labels.cause }}{{ with $labels.peer }} to {{ . }}{{ end }},
+        since {{ $value | humanizeTimestamp }}
+      description: >-
+        Other nodes lead and serve in its place where they do better. Restart no other node. The status has all troubles:
+        kubectl stator status --namespace {{ $labels.namespace }}
+      runbook_url: docs/operations/health.md#troubles
   - alert: StatorRequestsFail
     expr: >-
       sum by (namespace) (rate(stator_server_requests_total{outcome="server_error"}[5m]))

@@ -117,7 +117,12 @@ async fn slow_disks_raise_the_alert_of_latency_and_one_that_hangs_is_named() {
     let summaries = prometheus.until_firing("StatorDiskHangs").await;
     assert_eq!(summaries, ["The disk of node-1 in shop hangs"]);
     assert!(cluster.site(1).log().contains("a write or sync of the disk hangs"));
+    let summaries = prometheus.firing("StatorNodeInTrouble").await;
+    let names_it =
+        |summary: &String| summary.starts_with("node-1 in shop half works: disk-stalled, since 20");
+    assert!(summaries.iter().any(names_it), "{summaries:?}");
     delays[1].set(Duration::ZERO);
+    prometheus.until_quiet("StatorNodeInTrouble").await;
     prometheus.until_quiet("StatorDiskHangs").await;
     cluster.assert_sound();
 }

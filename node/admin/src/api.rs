@@ -12,7 +12,7 @@
 //! not known is refused.
 
 use serde::{Deserialize, Serialize};
-use stator_model::{NodeId, PartitionId};
+use stator_model::{NodeId, PartitionId, UnixMillis};
 
 mod access_key;
 mod backup;
@@ -133,7 +133,7 @@ impl Membership {
 pub struct Counts {
     /// All of them.
     pub total: usize,
-    /// Those with fewer than three replicas on nodes that are neither lost nor away.
+    /// Those with fewer than three replicas on nodes that are neither lost, away, silent nor stalled, or with a replica that lags.
     pub under_replicated: usize,
     /// Those with a replica on the node that answers, which knows of no leader.
     pub without_leader: usize,
@@ -173,6 +173,15 @@ pub struct Node {
     /// Whether its disk is nearly full, so that it takes no new data. Others lead its partitions meanwhile, if they have room.
     #[serde(default)]
     pub disk_full: bool,
+    /// What is wrong with it, as the node that answers knows.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub troubles: Vec<Trouble>,
+    /// Whether it is not ready for one of them, and turns clients away. It still votes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unable: bool,
+    /// Up to which change it has the catalog, with all keys and policies. Absent if it sends no reports.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub catalog_index: Option<u64>,
     /// Since when it is away, in milliseconds since 1970: silent for so long that others take its place until it
     /// is back.
     pub away_since: Option<u64>,
@@ -180,6 +189,37 @@ pub struct Node {
     pub replicas: usize,
     /// What a command about it names.
     pub generation: u64,
+}
+
+/// Something that has been wrong with a node for some seconds.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct Trouble {
+    /// `silent`, `cut-off`, `disk-stalled`, `slow-disk`, `slow-links`, `link-cut`, `stale-catalog`, `lagging` or `diverged`. Later versions may
+    /// have more.
+    pub cause: String,
+    /// The name of the node at the other end of a cut link.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub peer: Option<String>,
+    /// When it began, in milliseconds since 1970.
+    pub since: u64,
+    /// The cause in words.
+    pub message: String,
+}
+
+impl Node {
+    /// A sentence for each of its troubles. It stays the same while that lasts.
+    pub fn trouble_lines(&self) -> impl Iterator<Item = String> {
+        let effect = if self.unable { "; it turns clients away" } else { "" };
+        self.troubles.iter().map(move |Trouble { since, message, .. }| {
+            format!("{}: {message}, since {}{effect}", self.name, UnixMillis(*since))
+        })
+    }
+
+    /// Whether its groups may lack its vote, so that they can spare no other node.
+    pub fn is_impaired(&self) -> bool {
+        !self.reached || self.troubles.iter().any(|trouble| !trouble.cause.starts_with("slow-"))
+    }
 }
 
 /// Where a node is reached: `host:port` each.

@@ -16,6 +16,7 @@ use super::{AdminCli, EXIT_FAILED, report};
 use crate::options::{AccessKeyCommand, GrantOptions, TrustOptions};
 use crate::system;
 
+mod followed;
 mod words;
 
 /// The most bytes that are read from standard input: a secret and the end of its line.
@@ -70,7 +71,14 @@ impl AdminCli {
                     self.client.delete_access_key(id).await?;
                 }
                 find(keys, id)?;
-                self.done(|| format!("{id} is accepted no more"));
+                let behind = self.until_followed().await?.join(", ");
+                self.done(|| match behind.is_empty() {
+                    true => format!("{id} is accepted no more"),
+                    false => format!(
+                        "{id} is deleted, but these nodes have not confirmed that: {behind}. \
+                         One that runs and cannot follow stops serving within 15 seconds"
+                    ),
+                });
             }
             AccessKeyCommand::Explain { id, operation, request, context } => {
                 let (operation, request, context) =

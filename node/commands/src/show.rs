@@ -51,6 +51,7 @@ pub(super) fn status(
     }));
     let full = nodes.iter().filter(|node| node.disk_full);
     rows.extend(full.map(|node| ("  disk nearly full", name(nodes, node.id))));
+    rows.extend(nodes.iter().flat_map(Node::trouble_lines).map(|line| ("  trouble", line)));
     rows.extend(failing.into_iter().map(|task| ("  failing task", task)));
     rows.extend(unchecked(status).map(|tables| ("unchecked tables", tables)));
     rows.extend([

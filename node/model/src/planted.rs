@@ -324,6 +324,20 @@ defects! {
     /// A lease on a target is given back although the call may still run.
     LeaseReturnedEarly,
 
+    // Health.
+    /// A node turns clients away although no other does better.
+    UnableWithoutBetter,
+    /// A node that cannot serve takes clients.
+    StaysReady,
+    /// A node that is unfit goes on leading.
+    UnfitLeads,
+    /// A node that is unfit hands over to another that is.
+    HandsOverToUnfit,
+    /// A voter lags if it has not answered lately, as in a group that sleeps.
+    LagsByLastAnswer,
+    /// A node that sends no report counts as well.
+    MissingReportIsGreen,
+
     // Throughput.
     /// A bank keeps half of the units that it grants, and grants them again.
     GrantedTwice,

@@ -256,6 +256,12 @@ impl ApiError {
         Self::new(ErrorCode::ServiceUnavailable, message)
     }
 
+    /// The node sends its clients to others, for this reason.
+    pub fn node_unable(reason: &str) -> Self {
+        let message = format!("This node cannot serve, for {reason}; try another");
+        Self::new(ErrorCode::ServiceUnavailable, message)
+    }
+
     /// Only a client that has closed just its sending side gets to see this.
     pub fn abandoned() -> Self {
         let message = "The request was not done: it had to wait, and its client has closed the \

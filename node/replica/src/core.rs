@@ -14,6 +14,7 @@ mod clocks;
 mod deferral;
 mod factory;
 mod gathering;
+mod health;
 mod log;
 mod members;
 mod neighbours;
@@ -28,6 +29,7 @@ pub(crate) mod start;
 mod tablets;
 mod to_compare;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -38,6 +40,7 @@ use crate::apply::{Applied, ApplyTask};
 use crate::clear::Clearing;
 use crate::event::{Event, LogTask, LogTaskId, Now, Output, Settled};
 use crate::group::{Error, Fault, Group, Incoming, NotProposed, Outbox, Refused};
+use crate::health::Monitor;
 use crate::machine::{ChangeLimits, Fate, Machine};
 use crate::message::{PeerBatches, PeerMessage};
 
@@ -80,6 +83,9 @@ pub struct Core {
     picture: Picture,
     to_compare: ToCompare,
     neighbours: Neighbours,
+    health: Monitor,
+    /// The nodes of a round of greetings, until they have got a report.
+    greeted: Option<BTreeSet<NodeId>>,
     placement: Placement,
     clocks: Clocks,
     tablets: Tablets,
@@ -97,6 +103,7 @@ impl Core {
             Event::Peer { from, at, message } => self.peer(from, at, *message),
             Event::Tick { now } => self.tick(now),
             Event::DiskRoom(room) => self.placement.set_disk_room(room),
+            Event::DiskPace(pace) => self.health.set_disk_pace(pace),
             Event::Transfer { partition, to } => self.replicas.transfer(partition, to),
             Event::Upkeep(upkeep) => self.replicas.keep_up(upkeep),
             Event::Split(request) => self.replicas.split(request),
@@ -149,7 +156,11 @@ impl Core {
             self.output.send = std::mem::take(&mut self.to_peers).close(now.wall);
         }
         self.deferral.sift(&mut self.output.send, &self.replicas, given);
-        self.output.publish = self.picture.publish(&self.replicas, &self.neighbours, &self.clocks);
+        if let Some(greeted) = self.greeted.take() {
+            self.report_health(greeted, given);
+        }
+        self.output.publish =
+            self.picture.publish(&self.replicas, &self.neighbours, &self.clocks, &self.health);
         Ok(std::mem::take(&mut self.output))
     }
 
@@ -191,8 +202,15 @@ impl Core {
     }
 
     /// Takes a peer's message in.
-    fn peer(&mut self, from: NodeId, at: Duration, message: PeerMessage) {
+    fn peer(&mut self, from: NodeId, at: Duration, mut message: PeerMessage) {
         if self.is_lost(from) {
+            return;
+        }
+        let health = message.health.take().map(|health| *health);
+        // It shows that the node runs, but not that its replicas do.
+        let is_only_report = health.is_some() && message == PeerMessage::default();
+        self.health.receive(from, at, health);
+        if is_only_report {
             return;
         }
         let received = self.neighbours.receive(from, message.start, at, message.is_low);
@@ -261,6 +279,9 @@ impl Core {
             return self.splits.keep(partition, (from, at, message));
         }
         if let Err(fault) = self.replicas.receive(partition, (from, at), message) {
+            if matches!(fault, Fault::Commit { .. } | Fault::Conflict { .. }) {
+                self.health.diverged(at);
+            }
             self.output.refuse(Refused { from, partition, fault });
         }
     }
@@ -280,7 +301,8 @@ impl Core {
         for node in self.neighbours.fall_silent(now) {
             self.replicas.contact_lost(node);
         }
-        self.neighbours.greet(now, self.placement.is_low(), &mut self.to_peers);
+        let greeted = self.neighbours.greet(now, self.placement.is_low(), &mut self.to_peers);
+        self.greeted = greeted.or(self.greeted.take());
         self.replicas.tick(|node| self.neighbours.is_silent(node));
         self.repair(now);
         if self.placement.is_due(now) {
@@ -313,7 +335,8 @@ impl Core {
 
     /// What a node does by itself about replicas, votes and leaders, once in a while.
     fn place(&mut self, now: Duration) {
-        let transfers = self.placement.transfers(&self.replicas, &self.neighbours, now);
+        let transfers =
+            self.placement.transfers(&self.replicas, &self.neighbours, &self.health, now);
         transfers.into_iter().for_each(|(partition, to)| self.replicas.transfer(partition, to));
         let commands = self.placement.commands(&mut self.replicas, &mut self.neighbours, now);
         commands.into_iter().for_each(|command| self.replicas.command(command));

@@ -21,6 +21,7 @@ use crate::entry::Effect;
 use crate::feed::FeedRequest;
 use crate::group::{LeaderChange, Refused, Restored};
 use crate::handle::ReplicaHandle;
+use crate::health::{DiskPace, Health};
 use crate::machine::{Deferred, Fate};
 use crate::message::{Envelope, PeerMessage};
 use crate::proof::ProofResponder;
@@ -210,6 +211,8 @@ pub enum Event {
     },
     /// What room there is on the disk here.
     DiskRoom(DiskRoom),
+    /// How fast it is. To be sent with each tick.
+    DiskPace(DiskPace),
     /// Another replica is to lead, because the caller wants this node to lead less. Does nothing if that is not possible.
     Transfer {
         /// The partition.
@@ -311,6 +314,8 @@ pub struct Published {
     pub full: Vec<NodeId>,
     /// By how much this node's clock is ahead. The value inside is kept up to date.
     pub ahead: Arc<Ahead>,
+    /// What is wrong with this node and the others. Likewise.
+    pub health: Arc<Health>,
 }
 
 /// Up to where replicas are applied, and in which tablet. After a snapshot a replica has another tablet, for which the index does not

@@ -30,6 +30,7 @@ pub mod feed;
 mod fresh;
 mod group;
 mod handle;
+pub mod health;
 mod intents;
 mod lag;
 mod machine;

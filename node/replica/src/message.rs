@@ -14,6 +14,8 @@ use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
 use stator_model::{NodeId, PartitionId, UnixMillis};
 
+use crate::health::report::HealthMessage;
+
 const VERSION: u8 = 1;
 /// A message is closed once it weighs this much; one part of it, such as a large entry, may exceed it.
 const FULL_BYTES: usize = 4 << 20;
@@ -71,6 +73,9 @@ pub struct PeerMessage {
     /// In a greeting from the leader of the catalog: these nodes send it nothing.
     #[prost(uint64, repeated, tag = "13")]
     pub silent: Vec<u64>,
+    /// With a greeting, or in its place while the sender's log takes nothing.
+    #[prost(message, optional, boxed, tag = "14")]
+    pub health: Option<Box<HealthMessage>>,
 }
 
 /// "I lead what was split off this partition in this epoch."
@@ -546,6 +551,7 @@ mod tests {
             wall: 300,
             is_low: true,
             silent: Vec::new(),
+            health: None,
             configured: vec![Configured { partition: 7, version: 3 }],
             filled: vec![Filled { partition: 7, index: Bytes::from_static(b"index") }],
             rebuild: vec![Rebuild { partition: 7, index: Bytes::from_static(b"index") }],

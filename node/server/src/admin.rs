@@ -11,7 +11,7 @@
 use std::io;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use axum::Router;
@@ -156,7 +156,7 @@ impl Admin {
         let listener = runtime.block_on(async { TcpListener::from_std(listener) })?;
         let link = NodeLink::default();
         let Options { tls, protect_metrics, connections, head_time, resets } = options;
-        let probes = probes(Arc::clone(&health));
+        let probes = probes(Arc::clone(&health), Arc::clone(&link));
         let slow = Arc::clone(&metrics.slow);
         let metrics = Router::new().route("/metrics", get(scrape).with_state(metrics));
         let others = if protect_metrics { Router::new() } else { metrics.clone() };
@@ -196,14 +196,18 @@ impl Drop for Admin {
     }
 }
 
-fn probes(health: Arc<Health>) -> Router {
+fn probes(health: Arc<Health>, link: NodeLink) -> Router {
     Router::new()
         .route("/healthz", get(async || "ok\n"))
-        .route("/readyz", get(ready).with_state(health))
+        .route("/readyz", get(ready).with_state((health, link)))
 }
 
-async fn ready(State(health): State<Arc<Health>>) -> (StatusCode, String) {
+async fn ready(State((health, link)): State<(Arc<Health>, NodeLink)>) -> (StatusCode, String) {
     let phase = health.phase();
+    let node = link.get().and_then(Weak::upgrade).filter(|_| phase == Phase::Ready);
+    if let Some(reason) = node.and_then(|node| node.unable()) {
+        return (StatusCode::SERVICE_UNAVAILABLE, format!("unable: {reason}\n"));
+    }
     let status = match phase {
         Phase::Ready => StatusCode::OK,
         Phase::Starting | Phase::Stopping => StatusCode::SERVICE_UNAVAILABLE,

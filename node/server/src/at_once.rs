@@ -178,6 +178,10 @@ impl Service for AtOnce {
         self.node.forward(remote, sent).await
     }
 
+    fn unable(&self) -> Option<String> {
+        self.node.unable()
+    }
+
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>> {
         self.node.access_key(id)
     }

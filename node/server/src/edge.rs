@@ -31,7 +31,7 @@ mod table_changes;
 
 use std::future::Future;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use stator_access::{Caller, Callers};
 use stator_admin::api::{Failure, Reset};
@@ -116,6 +116,9 @@ pub trait Service: Send + Sync + 'static {
         std::future::ready(Err(ApiError::internal()))
     }
 
+    /// Why clients should go to another node, if they should.
+    fn unable(&self) -> Option<String>;
+
     /// The access key of this id, if there is one now.
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>>;
 
@@ -147,6 +150,10 @@ impl<S: Service> Service for Arc<S> {
 
     async fn forward(&self, remote: &RemoteCluster, sent: Sent<'_>) -> Result<Vec<u8>, ApiError> {
         S::forward(self, remote, sent).await
+    }
+
+    fn unable(&self) -> Option<String> {
+        S::unable(self)
     }
 
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>> {
@@ -187,6 +194,8 @@ pub struct Edge<S> {
     sidecars: Option<Sidecars>,
     /// Whether connections end once they are idle. `stop` wakes them when that begins.
     is_stopping: AtomicBool,
+    /// How often the service has become unable. Older connections end likewise.
+    dismissals: AtomicU64,
     stop: Notify,
 }
 
@@ -222,6 +231,7 @@ impl<S: Service> Edge<S> {
             lines: Arc::default(),
             sidecars: None,
             is_stopping: AtomicBool::new(false),
+            dismissals: AtomicU64::new(0),
             stop: Notify::new(),
         }
     }

@@ -18,6 +18,7 @@ mod disk;
 mod encryption;
 mod environment;
 mod hand_over;
+mod health;
 mod mailbox;
 pub mod member;
 pub mod membership;
@@ -370,7 +371,7 @@ impl Node {
     }
 
     /// The names of the nodes that should run, and to which this one has no link.
-    fn unreached(&self) -> Vec<String> {
+    pub(crate) fn unreached(&self) -> Vec<String> {
         let is_unreached = |node: &&Arc<NodeDescription>| {
             node.id != self.id && node.state != NodeState::Lost && !self.is_up(node.id)
         };

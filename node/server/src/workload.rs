@@ -52,7 +52,7 @@ impl Part {
         Duration::from_nanos(self.worked.load(Relaxed))
     }
 
-    fn at_disk_since(&self) -> Option<Duration> {
+    pub(crate) fn at_disk_since(&self) -> Option<Duration> {
         Some(Duration::from_nanos(self.at_disk_since.load(Relaxed))).filter(|it| !it.is_zero())
     }
 }

@@ -70,6 +70,8 @@ pub struct Network {
     messages: Vec<Message>,
     /// Pairs of places, from and to, between which nothing passes until then.
     cuts: BTreeMap<(usize, usize), u64>,
+    /// A place whose messages take so many milliseconds longer, both ways.
+    slow: Option<(usize, u64)>,
 }
 
 impl Network {
@@ -85,6 +87,8 @@ impl Network {
         if self.is_cut(from, to, time) || random.chance(weather.lost, 1_000) {
             return Some(payload);
         }
+        let slow = self.slow.filter(|(place, _)| [from, to].contains(place));
+        let time = time + slow.map_or(0, |(_, millis)| millis);
         if matches!(payload, Payload::Raft(_)) && random.chance(weather.doubled, 1_000) {
             let due = time + weather.delay(random);
             self.messages.push(Message { from, to, payload: payload.clone(), due });
@@ -158,8 +162,14 @@ impl Network {
         self.cuts.extend(others.map(|other| ((other, place), until)));
     }
 
+    /// Delays all that a node sends and receives.
+    pub const fn slow_down(&mut self, place: usize, millis: u64) {
+        self.slow = Some((place, millis));
+    }
+
     /// Everything passes again.
     pub fn heal(&mut self) {
         self.cuts.clear();
+        self.slow = None;
     }
 }

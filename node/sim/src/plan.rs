@@ -93,6 +93,8 @@ pub struct Plan {
     pub features: Features,
     /// Whether clients do little but write one item and read it consistently, without pauses.
     pub is_racing: bool,
+    /// Whether nodes half work for long, in place of all other faults.
+    pub limps: bool,
     /// Which views the streams of tables have.
     pub views: u64,
     /// How tables are archived, if they are.
@@ -309,6 +311,7 @@ impl Plan {
             steer: None,
             features: Features::of(seed),
             is_racing: false,
+            limps: false,
             views: 0,
             archive: None,
             transactions: None,
@@ -382,6 +385,24 @@ impl Plan {
             names: 1,
             hot_keys: 1,
             conditions: 0,
+            ..plan
+        }
+    }
+
+    /// A cluster in which a disk hangs or is slow, or links are cut or slow.
+    pub fn limping_cluster(seed: u64) -> Self {
+        let plan = Self::plain_cluster(seed);
+        Self {
+            limps: true,
+            founders: plan.nodes,
+            weather: Weather::CALM,
+            formed: true,
+            deletes: false,
+            lives: 0,
+            clients: 2,
+            pressure: 0,
+            clock_jumps: false,
+            repair_after: None,
             ..plan
         }
     }

@@ -15,6 +15,7 @@ mod busy;
 mod calls;
 mod days;
 mod features;
+mod limping;
 mod lists;
 mod messages;
 mod own;
@@ -37,6 +38,7 @@ use stator_operation::feed::Feed;
 use stator_protocol::ErrorCode;
 
 use self::archive::Archived;
+use self::limping::Limp;
 use self::lists::{ListClient, ListRequest};
 use self::region::Region;
 pub use self::region::Went;
@@ -97,6 +99,7 @@ pub struct World<'a> {
     late_feeds: Vec<Feed>,
     /// How many nodes may still be doomed.
     dooms: u64,
+    limp: Option<Limp>,
     /// When the next thing goes wrong between nodes.
     trouble_at: u64,
     /// Nothing goes wrong any more, and clients ask for nothing new.
@@ -116,6 +119,8 @@ struct Client {
     /// It hangs up then: clients of a cluster do not wait for one node for ever.
     waits_until: u64,
     asks_at: u64,
+    /// When its call began.
+    began: u64,
     /// A name that it found to be no table: it makes one, as often as not.
     missed: Option<u64>,
 }
@@ -169,6 +174,7 @@ impl<'a> World<'a> {
             flights: 0,
             late_feeds: Vec::new(),
             dooms: plan.lives,
+            limp: None,
             trouble_at: 0,
             is_calm: false,
             at_rest: false,
@@ -190,7 +196,7 @@ impl<'a> World<'a> {
         if let Some(days) = self.plan.archive.and_then(|it| it.days) {
             return self.live_for(days).map(|()| self.summary);
         }
-        self.live()?;
+        if self.plan.limps { self.limp() } else { self.live() }?;
         for loss in [Some(Loss::Power), None] {
             self.rest()?;
             self.check_archive(loss.is_none())?;

@@ -4,12 +4,12 @@
 //! What must hold:
 //!
 //! - A node is stopped for good only if the cluster reports that it holds nothing, and three others serve.
-//! - A node is restarted only if it does not run anyway, or if all others run and no partition lacks a replica.
+//! - A node is restarted only if it does not run anyway, or if all others run and no partition lacks a replica on them.
 //! - A disk is deleted only if the cluster has forgotten its node, and if a new node needs the place or the pool says so.
 //! - A node is declared lost only if its disk is gone, and only one node at a time.
 //! - A disk whose claim is deleted stays until all its data is on other disks, too.
 
-use stator_admin::api::{Command, NodeState, SetState};
+use stator_admin::api::{Command, Node, NodeState, SetState};
 
 use super::lost;
 use super::observed::{Cluster, Observed};
@@ -130,7 +130,10 @@ pub(super) fn plan(Wanted { sets: wanted, spec }: Wanted<'_>, observed: &Observe
     }));
     let grown = storage::grow(&spec.storage.size.0, observed);
     actions.extend(grown.actions);
-    let verdict = verdict.or(grown.verdict).or_else(|| cluster.and_then(full));
+    let verdict = verdict
+        .or(grown.verdict)
+        .or_else(|| cluster.and_then(full))
+        .or_else(|| cluster.and_then(slow));
     let count: i32 = wanted.iter().map(|set| set.replicas).sum();
     let ready = || Verdict::ready(Reason::NodesReady, format!("{count} nodes serve"));
     Plan { sizes: sized.sizes, actions, verdict: verdict.unwrap_or_else(ready) }
@@ -175,6 +178,14 @@ fn starting(wanted: &[Set], observed: &Observed) -> Option<Verdict> {
     let ready = nodes.iter().filter(is_ready).count();
     if ready < nodes.len() {
         let text = format!("{ready} of {} nodes serve", nodes.len());
+        if let Some(unable) =
+            observed.cluster.as_ref().and_then(|it| troubles(it, |node| node.unable))
+        {
+            return Some(Verdict::reconciling(
+                Reason::ClusterDegraded,
+                format!("{text}; {unable}"),
+            ));
+        }
         return Some(match cannot_run(observed) {
             None => Verdict::reconciling(Reason::NodesStarting, text),
             Some(why) => Verdict::reconciling(Reason::NodeCannotRun, format!("{text}; {why}")),
@@ -199,7 +210,20 @@ fn cannot_run(observed: &Observed) -> Option<String> {
 
 /// What is wrong with a cluster whose pods all run, so that no object of Kubernetes shows it.
 pub(super) fn trouble(cluster: &Cluster) -> Option<Verdict> {
-    degraded(cluster).or_else(|| full(cluster))
+    degraded(cluster).or_else(|| full(cluster)).or_else(|| slow(cluster))
+}
+
+/// Which nodes are slow. That stops no restart: one may be the cure.
+fn slow(cluster: &Cluster) -> Option<Verdict> {
+    troubles(cluster, |_| true).map(|text| Verdict::reconciling(Reason::ClusterDegraded, text))
+}
+
+/// The troubles of the first of these nodes, in words.
+fn troubles(cluster: &Cluster, is_meant: impl Fn(&Node) -> bool) -> Option<String> {
+    const NAMED: usize = 5;
+    let nodes = cluster.nodes.iter().filter(|node| is_meant(node));
+    let lines: Vec<_> = nodes.flat_map(Node::trouble_lines).take(NAMED).collect();
+    (!lines.is_empty()).then(|| lines.join("; "))
 }
 
 /// Which disks are nearly full.
@@ -224,6 +248,11 @@ fn degraded(cluster: &Cluster) -> Option<Verdict> {
     let counts = cluster.status.partitions;
     let what = if !silent.is_empty() {
         format!("not reached: {}", silent.join(", "))
+    } else if let Some(full) = full(cluster).filter(|_| counts.under_replicated > 0) {
+        // Its replicas lag for that.
+        return Some(full);
+    } else if let Some(troubles) = troubles(cluster, Node::is_impaired) {
+        troubles
     } else if counts.under_replicated > 0 {
         format!("partitions with fewer than {REPLICAS} replicas: {}", counts.under_replicated)
     } else if counts.without_leader > 0 {

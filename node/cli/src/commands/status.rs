@@ -148,6 +148,7 @@ impl Status {
         for node in nodes.nodes.into_iter().filter(|node| node.state != NodeState::Lost) {
             self.problems
                 .extend((!node.reached).then(|| format!("other nodes do not reach {}", node.name)));
+            self.problems.extend(node.trouble_lines());
             self.problems.extend(
                 node.disk_full.then(|| format!("the disk of {} is nearly full", node.name)),
             );

@@ -8,7 +8,7 @@ import { badge, card, facts, heading, hint, live, problem } from "../widgets/lay
 /** @import {Context, Partition} from "../data/types.js" */
 /**
  * @typedef {{id: string, name: string, zone: string, state: string, role: string, reached: boolean, diskFull: boolean,
- *   awaySince?: number, replicas: number}} Member
+ *   troubles?: {since: number, message: string}[], unable?: boolean, awaySince?: number, replicas: number}} Member
  */
 /** @typedef {{featureLevel: number, throughput: string, catalogLeader?: string, partitions: Record<string, number>}} Status */
 
@@ -22,7 +22,9 @@ function nodeCard(node, status, partitions) {
       h("strong", { class: "grow" }, node.name || "The only node"),
       badge(state),
       node.diskFull && badge("disk nearly full"),
+      node.unable && badge("turns clients away"),
     ),
+    (node.troubles ?? []).map((trouble) => problem(`Since ${moment(trouble.since)}, ${trouble.message}.`)),
     facts({
       Replicas: count(node.replicas),
       Leads: count(partitions.filter((it) => it.leader === node.id).length),

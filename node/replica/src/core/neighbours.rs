@@ -100,8 +100,12 @@ impl Neighbours {
         }
     }
 
+    pub(super) fn nodes(&self) -> impl Iterator<Item = NodeId> {
+        self.nodes.keys().copied()
+    }
+
     /// How many rounds it takes to greet all.
-    fn rounds(&self) -> u32 {
+    pub(super) fn rounds(&self) -> u32 {
         let rounds = self.nodes.len().div_ceil(self.at_once.get());
         if self.may_take_turns { u32::try_from(rounds).unwrap_or(u32::MAX).max(1) } else { 1 }
     }
@@ -198,17 +202,22 @@ impl Neighbours {
         late
     }
 
-    /// Greets those whose turn it is, if a round is due.
-    pub(super) fn greet(&mut self, now: Duration, is_low: bool, batches: &mut PeerBatches) {
+    /// Greets those whose turn it is, if a round is due. Returns them.
+    pub(super) fn greet(
+        &mut self,
+        now: Duration,
+        is_low: bool,
+        batches: &mut PeerBatches,
+    ) -> Option<BTreeSet<NodeId>> {
         let pause = TICK * u32::try_from(HEARTBEAT_TICKS).unwrap_or(1);
         if now < self.greeted + pause {
-            return;
+            return None;
         }
         self.greeted = now;
         let silent = self.to_report(now);
-        for node in self.next_turns() {
-            batches.greet(node, self.start, is_low, &silent);
-        }
+        let turns = self.next_turns();
+        turns.iter().for_each(|node| batches.greet(*node, self.start, is_low, &silent));
+        Some(turns)
     }
 
     /// The nodes that this one names as silent in its greetings.

@@ -11,6 +11,7 @@ use super::neighbours::Neighbours;
 use super::replicas::LocalReplicas;
 use crate::event::{Published, Replicas};
 use crate::group::Group;
+use crate::health::Monitor;
 
 /// See the module.
 pub(super) struct Picture {
@@ -48,6 +49,7 @@ impl Picture {
         here: &LocalReplicas,
         neighbours: &Neighbours,
         clocks: &Clocks,
+        health: &Monitor,
     ) -> Option<Published> {
         if !mem::take(&mut self.is_due) {
             return None;
@@ -71,6 +73,7 @@ impl Picture {
             replicas: self.replicas.clone(),
             full: neighbours.full().collect(),
             ahead: clocks.ahead(),
+            health: health.shared(),
         })
     }
 }

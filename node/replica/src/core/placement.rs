@@ -10,6 +10,7 @@ use super::neighbours::Neighbours;
 use super::replicas::LocalReplicas;
 use crate::event::DiskRoom;
 use crate::group::Group;
+use crate::health::Monitor;
 
 /// How often a node looks whether replicas and leaders are where they belong.
 const PLACE_EVERY: Duration = Duration::from_secs(1);
@@ -18,8 +19,8 @@ const PLACE_EVERY: Duration = Duration::from_secs(1);
 const TENURE: Duration = Duration::from_secs(30);
 /// The same for the first leader of a group. That of a child is beside the leader of its parent, which may have been split for its load.
 const FIRST_TENURE: Duration = Duration::from_secs(2);
-/// How long it leads on a disk that is full before it looks for another. A transfer that came to nothing counts.
-const TENURE_ON_FULL_DISK: Duration = Duration::from_secs(2);
+/// How long it leads on a node that is full or unfit before it looks for another. A transfer that came to nothing counts.
+const TENURE_IN_TROUBLE: Duration = Duration::from_secs(2);
 
 /// See the module.
 pub(super) struct Placement {
@@ -78,12 +79,19 @@ impl Placement {
         &self,
         replicas: &LocalReplicas,
         neighbours: &Neighbours,
+        health: &Monitor,
         now: Duration,
     ) -> Vec<(PartitionId, NodeId)> {
-        match self.is_low() {
-            true => to_nodes_with_room(replicas, neighbours, now),
-            false => to_best_leader(replicas, neighbours, now).into_iter().collect(),
+        if self.is_low() || health.is_unfit() {
+            // A slow leader is better than one that takes no new data.
+            let is_better =
+                |node| neighbours.has_room(node) && (self.is_low() || health.can_lead(node));
+            // The snapshot of an unfit node may never arrive, as over a cut link.
+            let may_go = |group: &Group| health.is_unfit() || !group.is_sending();
+            return to_better_nodes(replicas, may_go, is_better, now);
         }
+        let is_well = |node| neighbours.has_room(node) && health.is_proven(node);
+        to_best_leader(replicas, is_well, now).into_iter().collect()
     }
 
     /// What this node asks of the catalog, if it leads it: repair, and the next changes of replicas.
@@ -101,32 +109,33 @@ impl Placement {
     }
 }
 
-/// Has others lead where they take new data, and this node does not.
-fn to_nodes_with_room(
+/// Has others lead all that they can, at once.
+fn to_better_nodes(
     replicas: &LocalReplicas,
-    neighbours: &Neighbours,
+    may_go: impl Fn(&Group) -> bool,
+    is_better: impl Fn(NodeId) -> bool,
     now: Duration,
 ) -> Vec<(PartitionId, NodeId)> {
     let Some(machine) = replicas.catalog() else { return Vec::new() };
     let catalog = machine.catalog();
     let other = |(id, group): (PartitionId, &Group)| {
-        let has_room = |(node, replica): &&(NodeId, ReplicaId)| {
-            neighbours.has_room(*node) && group.may_give_way(*replica, TENURE_ON_FULL_DISK, now)
+        let can_take_over = |(node, replica): &&(NodeId, ReplicaId)| {
+            is_better(*node) && group.may_give_way(*replica, TENURE_IN_TROUBLE, now)
         };
         let members = match id {
             PartitionId::CATALOG => catalog.voters().collect(),
             _ => catalog.partition(id)?.replicas.clone(),
         };
-        Some((id, members.iter().find(has_room)?.0))
+        Some((id, members.iter().find(can_take_over)?.0))
     };
-    replicas.groups().filter_map(other).collect()
+    replicas.groups().filter(|(_, group)| may_go(group)).filter_map(other).collect()
 }
 
 /// Has the replica lead that would best lead, of one group that is led here: one after the other, so that
 /// clients hardly notice.
 fn to_best_leader(
     replicas: &LocalReplicas,
-    neighbours: &Neighbours,
+    is_well: impl Fn(NodeId) -> bool,
     now: Duration,
 ) -> Option<(PartitionId, NodeId)> {
     let catalog = replicas.catalog()?.catalog();
@@ -134,9 +143,10 @@ fn to_best_leader(
         let partition = catalog.partition(id).filter(|it| it.change.is_none())?;
         let (node, replica) = *partition.replicas.first()?;
         let is_open = catalog.node(node).is_some_and(|it| it.is_open());
-        let is_able = is_open && neighbours.has_room(node);
+        let is_able = is_open && is_well(node);
         let tenure = if group.is_first_leader() { FIRST_TENURE } else { TENURE };
-        let gives_way = is_able && group.may_give_way(replica, tenure, now);
+        // A snapshot that is on its way would be for nothing.
+        let gives_way = is_able && !group.is_sending() && group.may_give_way(replica, tenure, now);
         gives_way.then_some((id, node))
     };
     if replicas.groups().any(|(_, group)| group.is_handing_over()) {

@@ -33,6 +33,7 @@ use crate::apply::Child;
 use crate::clear::{Clearing, partitions_in};
 use crate::event::Output;
 use crate::group::{Error as GroupError, GroupSettings, Installed};
+use crate::health::Monitor;
 use crate::machine::{CatalogMachine, ChangeLimits, Machine, catalog_members};
 use crate::message::PeerBatches;
 use crate::proof::TICK;
@@ -191,6 +192,8 @@ impl Core {
             picture: Picture::new(),
             to_compare: ToCompare::all(),
             neighbours: Neighbours::new(forming.node, recovered.start, start.greeted_at_once),
+            health: Monitor::new(forming.node),
+            greeted: None,
             placement: Placement::new(forming.node, repair_after, now),
             clocks: Clocks::default(),
             tablets: Tablets::default(),

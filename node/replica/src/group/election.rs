@@ -82,7 +82,8 @@ impl Group {
     /// A tick; `is_silent` says which nodes send nothing. Returns whether raft may have something to send.
     pub(crate) fn tick(&mut self, now: Duration, is_silent: impl Fn(NodeId) -> bool) -> bool {
         if let Some(leadership) = &mut self.leadership {
-            leadership.tick(self.raft.raft.raft_log.applied);
+            let log = &self.raft.raft.raft_log;
+            leadership.tick(log.applied, log.committed);
         }
         self.rest_with_others(is_silent);
         if self.sleeps_on() || self.must_not_stand(now) {

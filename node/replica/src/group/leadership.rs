@@ -19,6 +19,9 @@ use crate::tail::Tail;
 /// that raft, which would drop a proposal, never has to.
 pub(super) const MAX_UNDER_WAY_BYTES: u64 = 64 << 20;
 
+/// A voter lags if it lacks what was committed between one and two times so many ticks ago.
+const LAG_TICKS: u32 = 100;
+
 /// One term that this replica leads.
 pub(super) struct Leadership {
     term: u64,
@@ -30,6 +33,9 @@ pub(super) struct Leadership {
     transfer_to: Option<ReplicaId>,
     /// What was applied at the last two ticks, the earlier one first.
     applied_at_ticks: [u64; 2],
+    /// Likewise what was committed at the last two multiples of [`LAG_TICKS`].
+    committed_at_marks: [u64; 2],
+    ticks: u32,
     /// Members may not be those that are wanted. So it begins: the leader before may have left a change half done.
     pub(super) is_unaligned: bool,
     /// The entry that was proposed to split the partition, and its border, until it is committed.
@@ -57,6 +63,8 @@ impl Leadership {
             since: Duration::ZERO,
             transfer_to: None,
             applied_at_ticks: [u64::MAX; 2],
+            committed_at_marks: [0; 2],
+            ticks: 0,
             is_unaligned: true,
             split: None,
             proofs: Proofs::after(round),
@@ -102,9 +110,18 @@ impl Leadership {
         now >= self.since + time
     }
 
-    /// A tick finds the log applied up to this index.
-    pub(super) const fn tick(&mut self, applied: u64) {
+    /// A tick finds the log applied and committed up to these indexes.
+    pub(super) const fn tick(&mut self, applied: u64, committed: u64) {
         self.applied_at_ticks = [self.applied_at_ticks[1], applied];
+        if self.ticks.is_multiple_of(LAG_TICKS) {
+            self.committed_at_marks = [self.committed_at_marks[1], committed];
+        }
+        self.ticks = self.ticks.wrapping_add(1);
+    }
+
+    /// A voter that lacks this entry lags. IMPORTANT: an index, and not the age of an answer, for a group that sleeps has none.
+    pub(super) const fn long_committed(&self) -> u64 {
+        self.committed_at_marks[0]
     }
 
     /// What was applied at the tick before the last one; [`u64::MAX`] if it did not lead then.

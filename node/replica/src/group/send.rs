@@ -28,8 +28,8 @@ impl Group {
             || self.raft.raft.lead_transferee.is_some()
     }
 
-    /// Whether this replica has led for this long, so that another may, and that one has the log. A snapshot that is on
-    /// its way would be for nothing. The caller has to know that its node is there: raft forgets that once a second,
+    /// Whether this replica has led for this long, so that another may, and that one has the log.
+    /// The caller has to know that its node is there: raft forgets that once a second,
     /// which may always be just before this is asked.
     pub(crate) fn may_give_way(&self, to: ReplicaId, tenure: Duration, now: Duration) -> bool {
         let Some(leadership) = self.serving() else { return false };
@@ -42,10 +42,7 @@ impl Group {
             .is_some_and(|it| it.matched >= leadership.applied_a_tick_ago());
         let is_able =
             (keeps_up || self.has_applied_entries(to)) && !self.is_known_to_await_rebuild(to);
-        leadership.has_served_for(tenure, now)
-            && !self.is_handing_over()
-            && !self.is_sending()
-            && is_able
+        leadership.has_served_for(tenure, now) && !self.is_handing_over() && is_able
     }
 
     /// How long the fastest quorum takes to answer an append, by the round trips to the nodes. `None` if more than commits waits for
@@ -66,6 +63,23 @@ impl Group {
             followers.filter_map(|(id, _)| round_trip(self.nodes.of(*id)?)).collect();
         times.sort_unstable();
         times.get((voters().count() / 2).checked_sub(1)?).copied()
+    }
+
+    /// The nodes of the other voters that lack entries which were committed long ago, if this replica leads.
+    pub(crate) fn lagging_voters(&self) -> Vec<NodeId> {
+        let Some(leadership) = self.serving() else { return Vec::new() };
+        let members = self.raft.raft.prs();
+        let behind = members.iter().filter(|(_, it)| {
+            it.matched < leadership.long_committed()
+                || (planted!(LagsByLastAnswer) && !it.recent_active)
+        });
+        let is_other_voter =
+            |id: &u64| *id != self.replica.get() && members.conf().voters().contains(*id);
+        behind
+            .map(|(id, _)| *id)
+            .filter(is_other_voter)
+            .filter_map(|id| self.nodes.of(id))
+            .collect()
     }
 
     /// Whether a member is there and has so much of the log that it may be counted on.

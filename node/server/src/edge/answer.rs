@@ -53,7 +53,9 @@ impl<S: Service> Edge<S> {
         let origin = Origin { address: Some(*address), is_secure: *is_secure, user_agent, at };
         let visit = self.sidecars.as_ref().and_then(|sidecars| sidecars.visit(head));
         let mut hold = self.budget.hold(client);
-        let mut reply = if is_for_sts(head) {
+        let mut reply = if let Some(reason) = self.service.unable() {
+            Box::pin(self.turn_away(body, &reason)).await
+        } else if is_for_sts(head) {
             Box::pin(self.answer_form((head, body), (client, &origin), &request_id)).await
         } else {
             match self.receive((head, body), (client, &origin), &mut hold).await {
@@ -86,9 +88,20 @@ impl<S: Service> Edge<S> {
             response.allow_preflight(head);
         }
         if let Some((sidecars, visit)) = self.sidecars.as_ref().zip(visit) {
-            sidecars.complete(&mut response, &visit, head.method == Method::GET);
+            let is_greeted = head.method == Method::GET && response.reply.status.is_success();
+            sidecars.complete(&mut response, &visit, is_greeted);
         }
         response
+    }
+
+    /// IMPORTANT: nothing is judged, for the rights here may be old.
+    async fn turn_away(&self, body: &mut Incoming<'_, '_>, reason: &str) -> Reply {
+        if let Err(error) = body.skip(&self.limits).await {
+            return refuse_body(error);
+        }
+        let error = ApiError::node_unable(reason);
+        self.metrics.failed(NO_OPERATION, error.code());
+        Reply::of_error(&error, ContentType::AmzJson).closing()
     }
 
     /// Reads a body and makes it ready to be looked at. Nothing is made of one that had to be signed and was not, and

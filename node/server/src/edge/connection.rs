@@ -70,6 +70,8 @@ struct Connection<'a, S> {
     filled: usize,
     output: Vec<u8>,
     date: Date,
+    /// Those of the edge when it began.
+    dismissals: u64,
 }
 
 /// How a connection ends.
@@ -83,7 +85,8 @@ enum End {
 impl<S: Service> Edge<S> {
     /// Answers the requests of a connection until it ends, or until the edge stops.
     pub(super) async fn converse(self: &Arc<Self>, stream: Box<dyn Stream>, peer: Peer) {
-        // It wakes this task when the edge stops. It is polled only once, for that takes a lock which all connections share.
+        let dismissals = self.dismissals.load(Ordering::SeqCst);
+        // It wakes this task when it is to end. It is polled only once, for that takes a lock which all connections share.
         let mut stop = pin!(self.stop.notified());
         let _ = poll_fn(|cx| Poll::Ready(stop.as_mut().poll(cx))).await;
         let stopwatch = Stopwatch::new().await;
@@ -96,14 +99,17 @@ impl<S: Service> Edge<S> {
             filled: 0,
             output: Vec::new(),
             date: Date::default(),
+            dismissals,
         };
         if let Err(error) = stopwatch.measure(pin!(connection.run())).await {
             tracing::debug!(%error, "client connection failed");
         }
     }
 
-    fn is_stopping(&self) -> bool {
+    /// Whether a connection is to end that began after so many dismissals.
+    fn ends(&self, dismissals: u64) -> bool {
         self.is_stopping.load(Ordering::SeqCst)
+            || self.dismissals.load(Ordering::SeqCst) != dismissals
     }
 }
 
@@ -142,7 +148,7 @@ impl<S: Service> Connection<'_, S> {
             let mut body = Incoming::new(&head, early, &mut self.socket);
             let mut response = edge.answer((&head, &mut body), &self.peer, self.stopwatch).await;
             let (used, is_read) = (head.bytes + body.early_bytes(), body.is_read());
-            response.reply.close |= !is_read || !head.keeps_alive() || edge.is_stopping();
+            response.reply.close |= !is_read || !head.keeps_alive() || edge.ends(self.dismissals);
             self.output.clear();
             response.put_head(&head, self.date.at(clock::wall()), &mut self.output);
             let has_body = head.method != Method::HEAD;
@@ -162,7 +168,7 @@ impl<S: Service> Connection<'_, S> {
     async fn wait_for_request(&mut self) -> io::Result<bool> {
         let deadline = clock::monotonic() + self.edge.limits.idle_time;
         let read = poll_fn(|cx| match self.socket.poll_read(cx, &mut self.input, deadline) {
-            Poll::Pending if self.edge.is_stopping() => Poll::Ready(Ok(0)),
+            Poll::Pending if self.edge.ends(self.dismissals) => Poll::Ready(Ok(0)),
             read @ (Poll::Pending | Poll::Ready(_)) => read,
         });
         self.filled = read.await?;

@@ -23,6 +23,9 @@ use crate::lines::Lines;
 /// How long to wait when the process or host is out of something that accepting needs.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
+/// How often the edge asks whether its service is able.
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+
 /// Connections that the kernel holds until they are accepted; it bounds this by its own limit. A
 /// herd of clients that comes back at once does not fit in the 128 that are usual.
 const BACKLOG: u32 = 4096;
@@ -175,6 +178,7 @@ impl<S: Service> Edge<S> {
         {
             following.spawn(certificate.follow_files());
         }
+        following.spawn(Arc::clone(&self).dismiss_while_unable());
         loop {
             tokio::select! {
                 biased;
@@ -188,6 +192,20 @@ impl<S: Service> Edge<S> {
         }
         drop(listener);
         self.drain(connections).await
+    }
+
+    /// Closes idle connections too. Else an SDK would use up its retries on those in its pool.
+    async fn dismiss_while_unable(self: Arc<Self>) {
+        let mut was_unable = false;
+        loop {
+            tokio::time::sleep(LOOK_EVERY).await;
+            let is_unable = self.service.unable().is_some();
+            if is_unable && !was_unable {
+                self.dismissals.fetch_add(1, Ordering::SeqCst);
+                self.stop.notify_waiters();
+            }
+            was_unable = is_unable;
+        }
     }
 
     fn admit(

@@ -109,7 +109,10 @@ impl Sidecars {
             subscription.ok_or_else(|| ApiError::validation("Watch needs a new subscriber"))?;
         let state = (subscription, caller, Arc::clone(&self.node));
         let frames = stream::unfold(state, |(mut subscription, caller, node)| async move {
-            let keeps_rights = || caller.keeps_rights(|id| node.access_key(id), clock::wall());
+            let keeps_rights = || {
+                node.unable().is_none()
+                    && caller.keeps_rights(|id| node.access_key(id), clock::wall())
+            };
             let frames = Bytes::from(subscription.next(keeps_rights).await?);
             Some((frames, (subscription, caller, node)))
         });

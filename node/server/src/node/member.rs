@@ -33,7 +33,7 @@ use super::threads::{Incoming, Outgoing, Storing, carry_pieces, fail_stop};
 use super::{Error, Node, Running};
 use crate::config::{Config, Intervals, Repair};
 use crate::executor::Executor;
-use crate::metrics::{Metrics, NodeMetrics, UnreachedPeers};
+use crate::metrics::{HealthMetrics, Metrics, NodeMetrics};
 use crate::peer::{self, KnownNode, Message, Peers, Security};
 use crate::turns::Apart;
 
@@ -255,9 +255,7 @@ impl Candidate {
 
         // Nothing else has set it.
         let _ = self.node.set(Arc::downgrade(&node));
-        let running = Arc::downgrade(&node);
-        let unreached = move || running.upgrade().map(|node| node.unreached()).unwrap_or_default();
-        self.metrics.registry.register(Box::new(UnreachedPeers::new(unreached)?))?;
+        self.metrics.registry.register(Box::new(HealthMetrics::new(Arc::downgrade(&node))?))?;
 
         let storing = Storing {
             engine: Arc::clone(&node.engine),
@@ -272,6 +270,7 @@ impl Candidate {
         let storing = Some(thread.spawn(move || storing.run(&stored))?);
         let (mut tasks, poller) = (JoinSet::new(), self.executor.poller());
         tasks.spawn_on(carry_pieces(self.snapshot, pieces), poller);
+        tasks.spawn_on(super::health::log_changes(Arc::downgrade(&node)), poller);
         let events = node.events.clone();
         tasks.spawn_on(incoming.carry(self.raft, events.clone()), poller);
         let answering = Answering::new(Arc::clone(&node), self.others, apart.clone());

@@ -15,10 +15,11 @@ use stator_catalog::{
 use stator_coordinator::admin::{access_key, backups};
 use stator_coordinator::tables::catch_up;
 use stator_coordinator::{Known, Leaders as _, held, leader_of, loads, splits};
-use stator_model::{NodeId, PartitionId, TableDescription, TableOwner, TableStatus};
+use stator_model::{LogIndex, NodeId, PartitionId, TableDescription, TableOwner, TableStatus};
+use stator_replica::health::NodeHealth;
 
 use crate::clock;
-use crate::node::Node;
+use crate::node::{Node, health};
 
 /// Partitions in an answer, at most.
 const PAGE: usize = 1_000;
@@ -33,14 +34,19 @@ impl Node {
         let picture = self.picture.load();
         let catalog = &*picture.catalog;
         let meta = catalog.meta()?;
-        let mut counts = Counts::default();
+        let (mut counts, health) = (Counts::default(), picture.health.nodes());
+        let works = |node| health.get(&node).is_none_or(NodeHealth::has_working_replicas);
         for partition in catalog.partitions() {
             let here = picture.replicas.get(&partition.id);
             counts.total += 1;
-            counts.under_replicated += usize::from(is_under_replicated(catalog, partition));
+            counts.under_replicated += usize::from(is_under_replicated(catalog, partition, works));
             counts.without_leader += usize::from(here.is_some_and(|it| it.leader().is_none()));
             counts.changing += usize::from(partition.is_changing());
         }
+        let lagging =
+            health.values().fold(0, |sum: u64, it| sum.saturating_add(it.lagging_partitions));
+        let lagging = usize::try_from(lagging).unwrap_or(usize::MAX);
+        counts.under_replicated = counts.total.min(counts.under_replicated.saturating_add(lagging));
         Some(Status {
             cluster: format!("{:032x}", u128::from_be_bytes(meta.cluster)),
             node: Id(self.id),
@@ -70,11 +76,24 @@ impl Node {
             true => self.space.is_low(clock::running()),
             false => picture.full.contains(&node),
         };
-        let all = picture.catalog.nodes().map(|node| api::Node {
-            reached: is_reached(node.id),
-            disk_full: is_full(node.id),
-            replicas: held.get(&node.id).copied().unwrap_or_default(),
-            ..describe(node)
+        let health = picture.health.nodes();
+        let all = picture.catalog.nodes().map(|node| {
+            let NodeHealth { troubles, unable, catalog_index, .. } =
+                health.get(&node.id).cloned().unwrap_or_default();
+            let is_here = node.id == self.id;
+            api::Node {
+                reached: is_reached(node.id),
+                disk_full: is_full(node.id),
+                replicas: held.get(&node.id).copied().unwrap_or_default(),
+                troubles: troubles
+                    .into_iter()
+                    .map(|it| health::describe(&picture.catalog, it))
+                    .collect(),
+                unable: unable.is_some(),
+                catalog_index: if is_here { Some(picture.index) } else { catalog_index }
+                    .map(LogIndex::get),
+                ..describe(node)
+            }
         });
         let mut nodes: Vec<_> = all.collect();
         nodes.sort_by(|left, right| (&left.name, left.id).cmp(&(&right.name, right.id)));
@@ -195,11 +214,15 @@ impl Node {
 }
 
 /// Whether a partition has lost data if a few more disks die: fewer than three have it.
-fn is_under_replicated(catalog: &Catalog, partition: &PartitionDescription) -> bool {
+fn is_under_replicated(
+    catalog: &Catalog,
+    partition: &PartitionDescription,
+    works: impl Fn(NodeId) -> bool,
+) -> bool {
     let is_there = |id: NodeId| {
         catalog.node(id).is_some_and(|it| it.state != NodeState::Lost && it.away.is_none())
     };
-    partition.replicas.iter().filter(|(node, _)| is_there(*node)).count() < REPLICAS
+    partition.replicas.iter().filter(|(node, _)| is_there(*node) && works(*node)).count() < REPLICAS
 }
 
 /// The highest level that all nodes can read and write.
@@ -231,6 +254,9 @@ fn describe(node: &NodeDescription) -> api::Node {
         },
         reached: false,
         disk_full: false,
+        troubles: Vec::new(),
+        unable: false,
+        catalog_index: None,
         away_since: node.away.map(|since| since.0),
         replicas: 0,
         generation: node.generation.get(),

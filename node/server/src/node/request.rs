@@ -44,6 +44,10 @@ impl Service for Node {
         self.forward_to(remote, sent).await
     }
 
+    fn unable(&self) -> Option<String> {
+        Self::unable(self)
+    }
+
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>> {
         self.picture.load().catalog.access_key(id).cloned()
     }

@@ -6,7 +6,7 @@
 //! need follows from the largest keyspace of the store.
 
 use std::ops::RangeInclusive;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
@@ -42,6 +42,11 @@ pub(super) struct Space {
 impl Space {
     pub(super) const fn new(path: Option<PathBuf>, engine: Arc<dyn Engine>) -> Self {
         Self { path, engine, asked: AtomicU64::new(0), room: AtomicUsize::new(0) }
+    }
+
+    /// The data directory; `None` if nothing goes to a disk.
+    pub(super) fn path(&self) -> Option<&Path> {
+        self.path.as_deref()
     }
 
     /// Whether there is room for more data at `now`.

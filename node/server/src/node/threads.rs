@@ -23,6 +23,7 @@ mod log;
 mod mail;
 mod pace;
 mod persist;
+mod probe;
 mod snapshots;
 mod sweep;
 
@@ -49,6 +50,7 @@ pub(super) use self::mail::{Held, Incoming, Outgoing};
 pub(super) use self::pace::Pace;
 pub(super) use self::persist::Durability;
 use self::persist::PersistLoop;
+use self::probe::Probe;
 use self::snapshots::Sending;
 pub(super) use self::snapshots::{Storing, carry as carry_pieces};
 use self::sweep::SweepLoop;
@@ -235,6 +237,7 @@ pub(super) fn start(
         spawn("snapshots-out", Box::new(move || sending.run(&orders)))?;
     }
     let recovered = Some(persist);
+    let probe = space.path().filter(|_| peers.peers().is_some()).map(Probe::start).transpose()?;
     let core_loop = CoreLoop {
         core,
         inbox,
@@ -250,6 +253,7 @@ pub(super) fn start(
         },
         picture: Arc::clone(&picture),
         space,
+        probe,
         complaints: Complaints::default(),
         history: history(),
         metrics: metrics.replica.clone(),

@@ -77,6 +77,10 @@ impl Service for Double {
         }
     }
 
+    fn unable(&self) -> Option<String> {
+        None
+    }
+
     fn access_key(&self, _id: &str) -> Option<Arc<AccessKey>> {
         None
     }

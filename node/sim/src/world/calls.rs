@@ -46,6 +46,7 @@ impl World<'_> {
     pub(super) fn run_client(&mut self, at: usize, may_ask: bool) -> Result<(), Fallen> {
         let hangs_up = self.clients.get(at).is_some_and(|client| self.hangs_up(client));
         let Some(client) = self.clients.get_mut(at) else { return Ok(()) };
+        let began = client.began;
         if let Some((on, call)) = client.call.take_if(|_| hangs_up) {
             // The server drops the request where it is; what was begun goes on.
             let Call { ask, called, flight } = call;
@@ -55,6 +56,9 @@ impl World<'_> {
                 on + 1
             ));
             client::lost(&mut self.history, ask, called, flight.about);
+            if ask.item_name().is_some() {
+                self.judge_service(on, began, false)?;
+            }
             return Ok(());
         }
         let Some((on, call)) = client.call.take() else {
@@ -66,7 +70,7 @@ impl World<'_> {
                     let most = if self.random.chance(1, 2) { 400 } else { 4_000 };
                     let patience = 100 + self.random.below(most);
                     if let Some(client) = self.clients.get_mut(at) {
-                        client.waits_until = self.time + patience;
+                        (client.began, client.waits_until) = (self.time, self.time + patience);
                     }
                 }
             }
@@ -76,6 +80,13 @@ impl World<'_> {
         match self.step_call(on, call)? {
             Some(call) => self.put_call(at, Some((on, call))),
             None => {
+                if ask.item_name().is_some() {
+                    let has_failed = matches!(
+                        self.last_error,
+                        Some(ErrorCode::InternalServerError | ErrorCode::ServiceUnavailable)
+                    );
+                    self.judge_service(on, began, has_failed)?;
+                }
                 let missed = self.last_error == Some(ErrorCode::ResourceNotFoundException);
                 let (times, of, most) = if self.has_peers() { (3, 4, 600) } else { (1, 4, 50) };
                 let pauses = self.random.chance(times, of) && !self.plan.is_racing;
@@ -105,8 +116,10 @@ impl World<'_> {
     /// A node that lets clients in.
     pub(super) fn draw_node(&mut self) -> Option<usize> {
         let places = self.nodes.iter().enumerate();
-        let open: Vec<usize> =
-            places.filter(|(_, node)| self.may_ask(node)).map(|(at, _)| at).collect();
+        let open: Vec<usize> = places
+            .filter(|(at, node)| self.may_ask(node) && !self.is_unable(*at))
+            .map(|(at, _)| at)
+            .collect();
         open.get(self.random.place(open.len())).copied()
     }
 

@@ -79,6 +79,7 @@ impl World<'_> {
         let Some(mut message) = self.network.take(nth, time, takes) else { return Ok(()) };
         if let Payload::Request(caller, question, _) = &mut message.payload
             && !self.is_calm
+            && !self.plan.limps
             && self.random.chance(1, if *question == Rpc::Feed { 6 } else { 50 })
         {
             // The stream ends, and the request waits at the other node. It is done all the same; nothing waits for the answer.
@@ -107,7 +108,7 @@ impl World<'_> {
                 process.events.push_back(Event::Peer { from, at: now, message });
             }
             Payload::Snapshot(mut pieces) => {
-                if !self.is_calm && self.random.chance(1, 5) {
+                if !self.is_calm && !self.plan.limps && self.random.chance(1, 5) {
                     pieces.truncate(self.random.place(pieces.len()));
                 }
                 let stored = process.store_snapshot(id_of(from), &pieces);

@@ -13,6 +13,8 @@ pub struct Summary {
     pub millis: u64,
     /// Requests that were answered with success.
     pub answered: u64,
+    /// Requests that had to be served while a node half worked.
+    pub served_beside_faults: u64,
     /// Requests of which it is not known what became.
     pub unknown: u64,
     /// Eventually consistent reads of which a follower answered a part.

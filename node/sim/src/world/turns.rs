@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use stator_model::Timestamp;
+use stator_replica::Event;
 
 use super::{Fallen, World};
 use crate::invariants::{change_log, local_indexes};
@@ -50,7 +51,9 @@ impl World<'_> {
             let actors = Actor::ALL.iter().zip(node.pace);
             turns.extend(
                 actors
-                    .filter(|(actor, _)| process.is_enabled(**actor, now))
+                    .filter(|(actor, _)| {
+                        process.is_enabled(**actor, now) && !self.waits_for_disk(at, **actor)
+                    })
                     .map(|(actor, weight)| (Turn::Actor(at, *actor), weight)),
             );
             let jobs = node.jobs.iter().enumerate().filter(|(_, job)| job.task.is_runnable());
@@ -131,10 +134,15 @@ impl World<'_> {
 
     fn run_actor(&mut self, at: usize, actor: Actor) -> Result<(), Fallen> {
         let (has_peers, forgotten) = (self.has_peers(), self.forgotten());
+        let pace = (actor == Actor::Tick && self.plan.limps).then(|| self.disk_pace(at));
+        if actor == Actor::Log {
+            self.has_synced(at);
+        }
         let Some(node) = self.nodes.get_mut(at) else { return Ok(()) };
         let now = node.now(self.time);
         let Some(process) = &mut node.process else { return Ok(()) };
         self.trace.note(format_args!("{} n{} {actor:?}", self.moment, at + 1));
+        process.events.extend(pace.map(Event::DiskPace));
         let (version, was_ready) = (process.version, process.picture.ready);
         process
             .run(actor, now, &mut self.random, &mut node.watch)
@@ -188,7 +196,7 @@ impl World<'_> {
         }
         self.report_entries(&effects);
         self.note_effects(at, effects)?;
-        if has_destroyed && !self.is_calm && self.random.chance(1, 4) {
+        if has_destroyed && !self.is_calm && !self.plan.limps && self.random.chance(1, 4) {
             // Those that stay lose power, and with it whatever they do not know for certain.
             let stay = (0..self.nodes.len()).filter(|other| *other != at);
             stay.for_each(|other| self.crash(other, Loss::Power));

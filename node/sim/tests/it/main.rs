@@ -7,6 +7,7 @@ mod clusters;
 mod contended;
 mod crash_points;
 mod forming;
+mod limping;
 mod racing;
 mod regions;
 mod seeds;

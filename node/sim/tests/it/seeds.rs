@@ -17,6 +17,7 @@ pub(crate) fn add(sum: &mut Summary, one: &Summary) {
     sum.millis += one.millis;
     sum.answered += one.answered;
     sum.unknown += one.unknown;
+    sum.served_beside_faults += one.served_beside_faults;
     sum.followed += one.followed;
     sum.followed_consistently += one.followed_consistently;
     sum.compressed += one.compressed;

@@ -104,7 +104,7 @@ fn turn<'a>(disk: &'a Disk, cluster: &Cluster, observed: &Observed) -> (bool, bo
 /// Why the cluster cannot do without a disk now.
 fn lacks(disk: &Disk, cluster: &Cluster, observed: &Observed) -> Option<String> {
     let serves = |node: &Node| {
-        node.reached && observed.pods.iter().any(|pod| pod.name == node.name && pod.is_ready)
+        !node.is_impaired() && observed.pods.iter().any(|pod| pod.name == node.name && pod.is_ready)
     };
     let there = |node: &&Node| node.state != NodeState::Lost && !is_empty(node);
     let mut others = cluster.nodes.iter().filter(there).filter(|node| node.name != disk.node);
@@ -114,10 +114,11 @@ fn lacks(disk: &Disk, cluster: &Cluster, observed: &Observed) -> Option<String> 
     if let Some(lost) = cluster.nodes.iter().find(|node| node.state == NodeState::Lost) {
         return Some(format!("all replicas of {} are rebuilt", lost.name));
     }
-    // The replicas of a node that is away are not counted, so partitions lack them already.
-    let is_away = known(disk, cluster).is_some_and(|node| node.away_since.is_some());
+    // The replicas of a node that is away or impaired are not counted, so partitions lack them already.
+    let is_missed =
+        known(disk, cluster).is_some_and(|it| it.away_since.is_some() || it.is_impaired());
     let counts = cluster.status.partitions;
-    if counts.under_replicated > 0 && !is_away {
+    if counts.under_replicated > 0 && !is_missed {
         return Some(format!("all partitions have {REPLICAS} replicas"));
     }
     if counts.changing > 0 || counts.without_leader > 0 || cluster.status.catalog_leader.is_none() {

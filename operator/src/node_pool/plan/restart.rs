@@ -2,6 +2,8 @@
 
 use std::cmp::Reverse;
 
+use stator_admin::api::Node;
+
 use super::{PoolAction, degraded};
 use crate::kinds::{Reason, Verdict};
 use crate::layout::Set;
@@ -43,6 +45,10 @@ pub(super) fn next(wanted: &[Set], observed: &Observed, is_settled: bool) -> Res
     let left = outdated.len();
     let is_changing = observed.cluster.as_ref().is_some_and(|it| it.status.partitions.changing > 0);
     if let Some(lack) = observed.cluster.as_ref().and_then(degraded) {
+        if let Some(old) = outdated.iter().find(|old| is_ailing_alone(old.pod, observed)) {
+            let text = format!("{} restarts first; {}", old.pod.name, lack.message);
+            return Restarted { actions: vec![restart(old.pod)], verdict: wait(text) };
+        }
         let text = format!("nodes to restart: {left}, once nothing is wrong; {}", lack.message);
         return Restarted { actions: Vec::new(), verdict: wait(text) };
     }
@@ -60,10 +66,26 @@ pub(super) fn next(wanted: &[Set], observed: &Observed, is_settled: bool) -> Res
 /// An outdated node that runs and does not serve: it may need the change. One at a time, and none while another node starts.
 fn stuck(outdated: &[Old<'_>], observed: &Observed) -> Option<PoolAction> {
     let none_starts = observed.pods.iter().all(|pod| pod.is_ready || pod.is_stuck);
-    let stuck = outdated.iter().filter(|old| none_starts && old.pod.is_stuck);
+    // One that only turns clients away still votes.
+    let votes = |pod: &Pod| {
+        let mut nodes = observed.cluster.iter().flat_map(|cluster| &cluster.nodes);
+        nodes.any(|node| node.name == pod.name && node.unable)
+    };
+    let is_spare = |pod: &Pod| !votes(pod) || is_ailing_alone(pod, observed);
+    let stuck = outdated.iter().filter(|old| none_starts && old.pod.is_stuck && is_spare(old.pod));
     // The budget of disruptions counts it as down already, and may refuse for ever that it is evicted.
     let next = stuck.min_by_key(|old| old.turn())?.pod;
     Some(PoolAction::Restart { pod: next.name.clone(), uid: next.uid.clone(), runs: false })
+}
+
+/// Whether all that the cluster lacks is on a node that runs. Then its groups do without it already, and it must not block its own cure.
+fn is_ailing_alone(pod: &Pod, observed: &Observed) -> bool {
+    let Some(cluster) = &observed.cluster else { return false };
+    let is_missed = |node: &&Node| node.is_impaired() || node.unable || node.away_since.is_some();
+    let missed: Vec<_> = cluster.nodes.iter().filter(is_missed).collect();
+    let counts = cluster.status.partitions;
+    let is_calm = counts.without_leader == 0 && counts.changing == 0;
+    is_calm && matches!(missed[..], [node] if node.name == pod.name && node.reached)
 }
 
 /// A pod of an older revision.

@@ -60,6 +60,9 @@ fn node(id: u64, name: &str) -> Node {
         addresses: Addresses::default(),
         reached: true,
         disk_full: false,
+        troubles: Vec::new(),
+        unable: false,
+        catalog_index: None,
         away_since: None,
         replicas: 2,
         generation: id,
@@ -314,6 +317,46 @@ fn outdated_nodes_that_do_not_serve_are_replaced_one_at_a_time_after_a_while() {
     check(3, &observed, [1, 1, 1], &[], Reason::NodesStarting);
     observed.pod("default-b-0").is_stuck = true;
     check(3, &observed, [1, 1, 1], &["delete default-b-0"], Reason::NodesStarting);
+}
+
+impl Observed {
+    fn ail(&mut self, name: &str, cause: &str) {
+        let (cause, message) = (cause.to_owned(), format!("it has {cause}"));
+        let trouble = stator_admin::api::Trouble { cause, peer: None, since: 0, message };
+        self.node(name).troubles.push(trouble);
+    }
+}
+
+#[test]
+fn a_node_in_trouble_is_named_and_no_other_is_restarted_unless_it_is_only_slow() {
+    for (cause, restarts) in [("disk-stalled", &[][..]), ("slow-disk", &["restart default-c-0"])] {
+        let mut observed = well(3);
+        observed.ail("default-b-0", cause);
+        check(3, &observed, [1, 1, 1], &[], Reason::ClusterDegraded);
+        let message = decide(3, &observed).verdict.message;
+        assert!(
+            message.starts_with(&format!("default-b-0: it has {cause}, since 1970")),
+            "{message}"
+        );
+        observed.pod("default-c-0").revision = Some("old".to_owned());
+        check(3, &observed, [1, 1, 1], restarts, Reason::NodesRestarting);
+    }
+}
+
+#[test]
+fn a_node_in_trouble_does_not_block_its_own_restart_but_a_second_one_does() {
+    let mut observed = well(3);
+    observed.pods.iter_mut().for_each(|pod| pod.revision = Some("old".to_owned()));
+    observed.cluster.as_mut().unwrap().status.partitions.under_replicated = 2;
+    observed.ail("default-a-0", "lagging");
+    check(3, &observed, [1, 1, 1], &["restart default-a-0"], Reason::NodesRestarting);
+
+    observed.node("default-a-0").unable = true;
+    let pod = observed.pod("default-a-0");
+    (pod.is_ready, pod.is_stuck) = (false, true);
+    check(3, &observed, [1, 1, 1], &["delete default-a-0"], Reason::ClusterDegraded);
+    observed.ail("default-b-0", "link-cut");
+    check(3, &observed, [1, 1, 1], &[], Reason::ClusterDegraded);
 }
 
 #[test]

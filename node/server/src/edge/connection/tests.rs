@@ -79,6 +79,10 @@ impl Service for Unavailable {
         std::future::ready(Err(ApiError::unavailable()))
     }
 
+    fn unable(&self) -> Option<String> {
+        None
+    }
+
     fn access_key(&self, _: &str) -> Option<Arc<AccessKey>> {
         None
     }

@@ -8,6 +8,7 @@ use stator_replica::{ApplyTask, Core, Event, LogTask, Now, Output, SnapshotOrder
 
 use super::history::History;
 use super::mail::{Complaints, Held, Outgoing};
+use super::probe::Probe;
 use super::sweep::Unused;
 use super::{Picture, Space, fail_stop};
 use crate::clock;
@@ -29,6 +30,8 @@ pub(super) struct CoreLoop {
     pub(super) queues: Queues,
     pub(super) picture: Arc<Picture>,
     pub(super) space: Arc<Space>,
+    /// `None` without other nodes, or without a disk.
+    pub(super) probe: Option<Probe>,
     pub(super) complaints: Complaints,
     pub(super) history: History,
     pub(super) metrics: ReplicaMetrics,
@@ -73,6 +76,9 @@ impl CoreLoop {
                 if now >= due {
                     // After what was waiting: a node that sent something meanwhile is not missed.
                     self.core.step(Event::DiskRoom(self.space.look(now)));
+                    if let Some(probe) = &self.probe {
+                        self.core.step(Event::DiskPace(probe.pace(&self.workload, now)));
+                    }
                     self.core.step(Event::Tick { now });
                     tick = Some(now + TICK);
                 }

@@ -1,0 +1,57 @@
+//! What is wrong with this node, and which others it does not reach, read when Prometheus asks.
+
+use std::sync::{Mutex, PoisonError, Weak};
+
+use prometheus::core::{Collector, Desc};
+use prometheus::proto::MetricFamily;
+use prometheus::{IntGaugeVec, Opts};
+
+use super::signed;
+use crate::node::Node;
+
+/// See the module. What is well has no series: else each node would have one for each other.
+pub(crate) struct HealthMetrics {
+    node: Weak<Node>,
+    /// Each scrape sets all series, so only one may run at a time.
+    scrape: Mutex<()>,
+    unreached: IntGaugeVec,
+    troubles: IntGaugeVec,
+}
+
+impl HealthMetrics {
+    pub(crate) fn new(node: Weak<Node>) -> prometheus::Result<Self> {
+        let unreached = Opts::new(
+            "stator_server_peer_unreached",
+            "1 for each node of the cluster to which this one has no link.",
+        );
+        let troubles = Opts::new(
+            "stator_server_trouble_timestamp_seconds",
+            "When a trouble of this node began.",
+        );
+        Ok(Self {
+            node,
+            scrape: Mutex::default(),
+            unreached: IntGaugeVec::new(unreached, &["peer"])?,
+            troubles: IntGaugeVec::new(troubles, &["cause", "peer"])?,
+        })
+    }
+}
+
+impl Collector for HealthMetrics {
+    fn desc(&self) -> Vec<&Desc> {
+        [self.unreached.desc(), self.troubles.desc()].concat()
+    }
+
+    fn collect(&self) -> Vec<MetricFamily> {
+        let _scrape = self.scrape.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(node) = self.node.upgrade() else { return Vec::new() };
+        self.unreached.reset();
+        node.unreached().iter().for_each(|name| self.unreached.with_label_values(&[name]).set(1));
+        self.troubles.reset();
+        for trouble in node.troubles() {
+            let labels = [trouble.cause, trouble.peer.unwrap_or_default()];
+            self.troubles.with_label_values(&labels).set(signed(trouble.since / 1_000));
+        }
+        [self.unreached.collect(), self.troubles.collect()].concat()
+    }
+}
