@@ -24,13 +24,17 @@ impl Cluster {
     }
 
     pub(super) async fn until_ready_within(&mut self, at: usize, limit: Duration) {
-        let admin = SocketAddr::from((self.member(at).address, ADMIN_PORT));
-        let authority = self.member(at).site.path().join("ca.crt");
         let what = format!("node {at} to be ready");
-        eventually(&what, limit, async || {
-            matches!(is_ready(admin, &authority).await, Ok(true)).then_some(())
-        })
-        .await;
+        eventually(&what, limit, async || self.is_ready(at).await.then_some(())).await;
+    }
+
+    /// Whether a member says that it is ready.
+    ///
+    /// # Panics
+    /// If there is no such member.
+    pub async fn is_ready(&self, at: usize) -> bool {
+        let site = &self.members.get(at).expect("the cluster has this member").site;
+        matches!(is_ready(self.admin_address(at), &site.path().join("ca.crt")).await, Ok(true))
     }
 
     /// The value of a metric at a member. Its labels are a part of its name.

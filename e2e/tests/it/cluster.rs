@@ -18,6 +18,7 @@ mod known;
 mod last_resort;
 mod late_writes;
 mod leaderless;
+mod limping;
 mod load;
 mod moves;
 mod one_database;
