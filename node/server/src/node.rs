@@ -75,6 +75,8 @@ pub(crate) use self::environment::PARTITIONS;
 pub(crate) use self::own_store::OwnStore;
 pub(crate) use self::stopped::Stopped;
 
+/// How long a node that starts waits for the last changes of the catalog.
+const CATCH_UP_TIME: Duration = Duration::from_secs(2);
 /// Replicas of a node's first life bear this id.
 const REPLICA: ReplicaId = ReplicaId::new(1);
 
@@ -359,10 +361,12 @@ impl Node {
         while !self.picture.is_ready() {
             let is_late = clock::running() >= until && !self.picture.is_log_long();
             if is_late && leader_of(self, PartitionId::CATALOG).is_some() {
-                return;
+                break;
             }
             self.picture.changed(Duration::from_millis(10)).await;
         }
+        // A follower knows its leader before it has the last changes. It would refuse a new key, and accept a revoked one.
+        stator_coordinator::tables::catch_up(self, clock::running() + CATCH_UP_TIME).await;
     }
 
     /// What `look` finds in the catalog as it is now.
