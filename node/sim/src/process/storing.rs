@@ -109,7 +109,11 @@ impl Process {
                 self.persist = Persist::Synced(applied);
             }
             Persist::Synced(applied) => {
-                watch.persisted(applied.iter().map(|(id, (_, index))| (*id, *index)));
+                // The tablet of a snapshot is ahead of the old one, in which the applier may still have work.
+                let open = applied
+                    .iter()
+                    .filter(|(id, (tablet, _))| self.tablets.get(*id) == Some(tablet));
+                watch.persisted(open.map(|(id, (_, index))| (*id, *index)));
                 self.durable.clone_from(&applied);
                 self.events.push_back(Event::Durable(applied));
             }
