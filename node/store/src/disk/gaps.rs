@@ -7,89 +7,16 @@
 //! The key behind a gap is looked up, which reads none of its old versions. If a range begins with such a key, its gap has no width.
 
 pub(super) mod reader;
+mod sorted;
 pub(super) mod span;
 
-use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use self::sorted::{Gap, SortedGaps};
 use self::span::{Direction, Span};
 use super::planted::Defect;
 use crate::KEYSPACES;
-
-/// Of so many watched or trusted gaps in one keyspace, the cheaper half is forgotten.
-const MOST_GAPS: usize = 1_024;
-
-#[derive(Debug)]
-struct Gap {
-    span: Span,
-    /// The time that it takes to cross, about.
-    cost: Duration,
-    /// How many gaps had been watched before it was noted.
-    number: u64,
-}
-
-/// Gaps that do not overlap, in the order of their keys. A copy is cheap.
-#[derive(Clone, Debug, Default)]
-struct SortedGaps(Arc<Vec<Arc<Gap>>>);
-
-impl SortedGaps {
-    fn places(&self, span: &Span) -> Range<usize> {
-        let first = self.0.partition_point(|gap| gap.span.end <= span.start);
-        first..self.0.partition_point(|gap| gap.span.start < span.end).max(first)
-    }
-
-    /// As `places`, and with the gaps that end where the span begins, or begin where it ends.
-    fn places_touching(&self, span: &Span) -> Range<usize> {
-        let first = self.0.partition_point(|gap| gap.span.end < span.start);
-        first..self.0.partition_point(|gap| gap.span.start <= span.end)
-    }
-
-    fn overlapping(&self, span: &Span) -> &[Arc<Gap>] {
-        self.0.get(self.places(span)).unwrap_or_default()
-    }
-
-    fn contains(&self, key: &[u8]) -> bool {
-        let first = self.0.partition_point(|gap| *gap.span.end <= *key);
-        self.0.get(first).is_some_and(|gap| *gap.span.start <= *key)
-    }
-
-    /// Which side of the cut has the cost is not known. Each gets half, so that a gap which is filled again soon goes.
-    fn cut(&mut self, span: &Span, least_cost: Duration) {
-        let sides = |gap: &Arc<Gap>| {
-            let sides =
-                [Direction::Forward, Direction::Backward].map(|it| gap.span.before(span, it));
-            sides.map(|span| Gap { span, cost: gap.cost / 2, number: gap.number })
-        };
-        let left = self.overlapping(span).iter().flat_map(sides);
-        let left = left.filter(|gap| !gap.span.is_empty() && gap.cost >= least_cost).collect();
-        self.replace(self.places(span), left);
-    }
-
-    /// Adds a gap, and joins it with those that it overlaps or touches.
-    fn add(&mut self, mut new: Gap) {
-        let places = self.places_touching(&new.span);
-        for gap in self.0.get(places.clone()).unwrap_or_default() {
-            new.span.start = new.span.start.min(gap.span.start.clone());
-            new.span.end = new.span.end.max(gap.span.end.clone());
-            new.cost += gap.cost;
-        }
-        self.replace(places, vec![new]);
-    }
-
-    fn replace(&mut self, places: Range<usize>, new: Vec<Gap>) {
-        let gaps = Arc::make_mut(&mut self.0);
-        gaps.splice(places, new.into_iter().map(Arc::new));
-        if gaps.len() > MOST_GAPS {
-            gaps.sort_by_key(|gap| std::cmp::Reverse(gap.cost));
-            gaps.truncate(MOST_GAPS / 2);
-            gaps.sort_by(|one, other| one.span.start.cmp(&other.span.start));
-            // Merges may have removed what made a gap slow, so costs fade.
-            let faded = |gap: &Gap| Gap { span: gap.span.clone(), cost: gap.cost / 2, ..*gap };
-            gaps.iter_mut().for_each(|gap| *gap = Arc::new(faded(gap)));
-        }
-    }
-}
 
 type ByKeyspace = [SortedGaps; KEYSPACES as usize];
 
@@ -106,16 +33,16 @@ impl Known {
     fn first_gap(&self, keyspace: u8, span: &Span, direction: Direction) -> Option<&Span> {
         let gaps = self.trusted.get(usize::from(keyspace))?.overlapping(span);
         let first = if direction == Direction::Forward { gaps.first() } else { gaps.last() };
-        first.map(|gap| &gap.span)
+        first.map(|entry| &entry.gap.span)
     }
 
     /// Whether a read of this span begins right behind a trusted gap.
     fn is_behind_gap(&self, keyspace: u8, span: &Span, direction: Direction) -> bool {
         let Some(gaps) = self.trusted.get(usize::from(keyspace)) else { return false };
-        let touching = gaps.0.get(gaps.places_touching(span)).unwrap_or_default();
+        let touching = gaps.at(gaps.places_touching(span));
         match direction {
-            Direction::Forward => touching.first().is_some_and(|gap| gap.span.end == span.start),
-            Direction::Backward => touching.last().is_some_and(|gap| gap.span.start == span.end),
+            Direction::Forward => touching.first().is_some_and(|it| it.gap.span.end == span.start),
+            Direction::Backward => touching.last().is_some_and(|it| it.gap.span.start == span.end),
         }
     }
 }
@@ -181,7 +108,7 @@ impl Gaps {
         let Some(watched) = state.watched.get_mut(usize::from(keyspace)) else { return };
         let places =
             if span.is_empty() { watched.places_touching(&span) } else { watched.places(&span) };
-        let overlapping = watched.0.get(places.clone()).unwrap_or_default();
+        let overlapping = watched.at(places.clone());
         let confirmed: Vec<_> = if Defect::GapTrustedAtOnce.is_armed() {
             vec![span]
         } else if overlapping.is_empty() {
@@ -189,8 +116,8 @@ impl Gaps {
             watched.replace(places, vec![Gap { span, cost, number }]);
             state.known.watches += 1;
             return;
-        } else if overlapping.iter().all(|gap| gap.number < view.watches) {
-            let confirmed = overlapping.iter().map(|gap| gap.span.intersection(&span)).collect();
+        } else if overlapping.iter().all(|it| it.gap.number < view.watches) {
+            let confirmed = overlapping.iter().map(|it| it.gap.span.intersection(&span)).collect();
             watched.replace(places, Vec::new());
             confirmed
         } else {

@@ -4,6 +4,7 @@ use std::ops::{Bound, RangeBounds as _};
 use fastrand::Rng;
 use stator_model::TabletId;
 
+use super::sorted::MOST_GAPS;
 use super::*;
 use crate::{Batch, Engine, FjallEngine, Options, ReadView};
 
@@ -119,7 +120,11 @@ fn span(start: u32, end: u32) -> Span {
 }
 
 fn trusted(gaps: &Gaps) -> Vec<Span> {
-    gaps.known().trusted[0].0.iter().map(|gap| gap.span.clone()).collect()
+    gaps.known().trusted[0]
+        .overlapping(&span(0, u32::MAX))
+        .iter()
+        .map(|it| it.gap.span.clone())
+        .collect()
 }
 
 fn cross_twice(gaps: &Gaps, span: &Span, cost: Duration) {
