@@ -25,8 +25,15 @@ pub(super) struct Busy {
     last: Mutex<Sample>,
 }
 
-/// For how long each resource was used: the mean core, and the serial parts.
-type Usage = [Duration; 5];
+#[derive(Clone, Copy, Debug, Default)]
+struct Usage {
+    /// Of the process, since its start.
+    cpu: Duration,
+    /// The work of each serial part, likewise.
+    parts: [Duration; 4],
+    /// Since the last sample.
+    has_served: bool,
+}
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Sample {
@@ -57,23 +64,28 @@ impl Busy {
     }
 
     pub(super) fn is_busy(&self) -> bool {
-        let now = clock::running();
+        let usage = || Usage {
+            cpu: clock::cpu(),
+            parts: self.workload.work_times(&self.executor).map(|(_, time)| time),
+            has_served: self.has_served.swap(false, Ordering::Relaxed),
+        };
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
-        if now >= last.at + PERIOD {
-            let [poller, core, log, apply] =
-                self.workload.work_times(&self.executor).map(|(_, time)| time);
-            let usage = [clock::cpu() / self.cores, poller, core, log, apply];
-            *last = last.next(now, usage, self.has_served.swap(false, Ordering::Relaxed));
-        }
+        *last = last.next(clock::running(), self.cores, usage);
         last.is_busy
     }
 }
 
 impl Sample {
-    fn next(self, at: Duration, usage: Usage, has_served: bool) -> Self {
-        let used = usage.iter().zip(self.usage).map(|(now, before)| now.saturating_sub(before));
-        let takes_much = used.max().unwrap_or_default() * 2 > at.saturating_sub(self.at);
-        Self { at, usage, is_busy: has_served && takes_much }
+    fn next(self, at: Duration, cores: u32, usage: impl FnOnce() -> Usage) -> Self {
+        let passed = at.saturating_sub(self.at);
+        if passed < PERIOD {
+            return self;
+        }
+        let usage = usage();
+        let parts = usage.parts.iter().zip(self.usage.parts);
+        let parts = parts.map(|(now, before)| now.saturating_sub(before));
+        let most_used = parts.fold(usage.cpu.saturating_sub(self.usage.cpu) / cores, Duration::max);
+        Self { at, usage, is_busy: usage.has_served && most_used * 2 > passed }
     }
 }
 
@@ -82,19 +94,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_is_busy_if_it_serves_items_and_takes_more_than_half_of_any_resource() {
-        // The time, the usage by then, whether it has served since, and the answer.
+    fn a_node_is_busy_if_it_serves_items_and_takes_more_than_half_of_its_cores_or_of_a_part() {
+        // When it is asked, its CPU time and the work of its parts by then, whether it has served since, and the answer.
         let steps = [
-            (100, [100, 0, 0, 0, 0], false, false),
-            (200, [150, 50, 50, 50, 50], true, false),
-            (300, [201, 50, 50, 50, 50], true, true),
-            (400, [210, 50, 50, 50, 101], true, true),
-            (500, [220, 60, 60, 60, 110], true, false),
+            (100, 400, [0, 0, 0, 0], false, false),
+            (200, 600, [50, 50, 50, 50], true, false),
+            (300, 801, [50, 50, 50, 50], true, true),
+            (399, 801, [50, 50, 50, 50], false, true),
+            (400, 840, [50, 50, 50, 101], true, true),
+            (500, 880, [60, 60, 60, 110], true, false),
         ];
-        let mut sample = Sample::default();
-        for (at, usage, has_served, is_busy) in steps {
-            let usage = usage.map(Duration::from_millis);
-            sample = sample.next(Duration::from_millis(at), usage, has_served);
+        let (mut sample, millis) = (Sample::default(), Duration::from_millis);
+        for (at, cpu, parts, has_served, is_busy) in steps {
+            let usage = Usage { cpu: millis(cpu), parts: parts.map(millis), has_served };
+            sample = sample.next(millis(at), 4, || usage);
             assert_eq!(sample.is_busy, is_busy, "at {at} ms");
         }
     }
