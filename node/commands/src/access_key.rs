@@ -71,13 +71,17 @@ impl AdminCli {
                     self.client.delete_access_key(id).await?;
                 }
                 find(keys, id)?;
-                let behind = self.until_followed().await?.join(", ");
-                self.done(|| match behind.is_empty() {
-                    true => format!("{id} is accepted no more"),
-                    false => format!(
-                        "{id} is deleted, but these nodes have not confirmed that: {behind}. \
-                         One that runs and cannot follow stops serving within 15 seconds"
+                let behind = self.until_followed().await;
+                self.done(|| match &behind {
+                    Ok(behind) if behind.is_empty() => format!("{id} is accepted no more"),
+                    Ok(behind) => format!(
+                        "{id} is deleted, but these nodes have not confirmed that: {}. \
+                         They accept it for as long as they serve without following: see `status`",
+                        behind.join(", ")
                     ),
+                    Err(error) => {
+                        format!("{id} is deleted, but it is not known which nodes have followed: {error}")
+                    }
                 });
             }
             AccessKeyCommand::Explain { id, operation, request, context } => {
