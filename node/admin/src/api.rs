@@ -218,7 +218,8 @@ impl Node {
 
     /// Whether its groups may lack its vote, so that they can spare no other node.
     pub fn is_impaired(&self) -> bool {
-        !self.reached || self.troubles.iter().any(|trouble| !trouble.cause.starts_with("slow-"))
+        let still_votes = |trouble: &Trouble| matches!(&*trouble.cause, "slow-disk" | "slow-links");
+        !self.reached || !self.troubles.iter().all(still_votes)
     }
 }
 

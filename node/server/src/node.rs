@@ -374,10 +374,14 @@ impl Node {
         look(&self.picture.load().catalog)
     }
 
+    fn is_reached(&self, node: NodeId) -> bool {
+        node == self.id || self.is_up(node)
+    }
+
     /// The names of the nodes that should run, and to which this one has no link.
     pub(crate) fn unreached(&self) -> Vec<String> {
         let is_unreached = |node: &&Arc<NodeDescription>| {
-            node.id != self.id && node.state != NodeState::Lost && !self.is_up(node.id)
+            node.state != NodeState::Lost && !self.is_reached(node.id)
         };
         self.look(|catalog| {
             catalog.nodes().filter(is_unreached).map(|it| it.name.clone()).collect()

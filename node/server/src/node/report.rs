@@ -69,9 +69,6 @@ impl Node {
                 *held.entry(node).or_default() += 1;
             }
         }
-        let is_reached = |node: NodeId| {
-            node == self.id || self.others.as_ref().is_some_and(|others| others.peers().is_up(node))
-        };
         let is_full = |node: NodeId| match node == self.id {
             true => self.space.is_low(clock::running()),
             false => picture.full.contains(&node),
@@ -82,14 +79,14 @@ impl Node {
                 health.get(&node.id).cloned().unwrap_or_default();
             let is_here = node.id == self.id;
             api::Node {
-                reached: is_reached(node.id),
+                reached: self.is_reached(node.id),
                 disk_full: is_full(node.id),
                 replicas: held.get(&node.id).copied().unwrap_or_default(),
                 troubles: troubles
                     .into_iter()
                     .map(|it| health::describe(&picture.catalog, it))
                     .collect(),
-                unable: unable.is_some(),
+                unable: if is_here { self.unable().is_some() } else { unable.is_some() },
                 catalog_index: if is_here { Some(picture.index) } else { catalog_index }
                     .map(LogIndex::get),
                 ..describe(node)
