@@ -333,6 +333,8 @@ defects! {
     UnfitLeads,
     /// A node that is unfit hands over to another that is.
     HandsOverToUnfit,
+    /// A node that does not know a leader asks one that is out of reach.
+    AsksOutOfReach,
     /// A voter lags if it has not answered lately, as in a group that sleeps.
     LagsByLastAnswer,
     /// A node that sends no report counts as well.

@@ -93,6 +93,8 @@ pub struct NodeHealth {
     pub catalog_index: Option<LogIndex>,
     /// Partitions that it leads in which a voter lags whose node seems to work.
     pub lagging_partitions: u64,
+    /// Whether a request from here would probably get no answer: a link to it is down, or its disk hangs.
+    pub is_out_of_reach: bool,
 }
 
 impl NodeHealth {
@@ -107,6 +109,7 @@ impl NodeHealth {
 pub struct Health {
     nodes: Mutex<Arc<BTreeMap<NodeId, NodeHealth>>>,
     is_unable: AtomicBool,
+    is_any_out_of_reach: AtomicBool,
 }
 
 impl Health {
@@ -120,7 +123,15 @@ impl Health {
         self.is_unable.load(Ordering::Relaxed)
     }
 
+    /// See [`NodeHealth::is_out_of_reach`]. It takes no lock while no node is.
+    pub fn is_out_of_reach(&self, node: NodeId) -> bool {
+        self.is_any_out_of_reach.load(Ordering::Relaxed)
+            && self.nodes().get(&node).is_some_and(|health| health.is_out_of_reach)
+    }
+
     fn set(&self, nodes: BTreeMap<NodeId, NodeHealth>, is_unable: bool) {
+        let is_any_out_of_reach = nodes.values().any(|health| health.is_out_of_reach);
+        self.is_any_out_of_reach.store(is_any_out_of_reach, Ordering::Relaxed);
         *self.nodes.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(nodes);
         self.is_unable.store(is_unable, Ordering::Relaxed);
     }

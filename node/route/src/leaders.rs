@@ -22,6 +22,11 @@ pub trait Leaders {
     /// Whether a replica here may answer reads that need not see every write: it leads, or is known to be
     /// behind by no more than the bound on that.
     fn is_fresh(&self, partition: PartitionId) -> bool;
+
+    /// Whether a node would probably not answer. Then it is asked only as the leader, or for want of another.
+    fn is_out_of_reach(&self, _node: NodeId) -> bool {
+        false
+    }
 }
 
 /// A node that is the whole cluster.
@@ -52,6 +57,15 @@ impl Leaders for Alone {
     fn is_fresh(&self, _partition: PartitionId) -> bool {
         true
     }
+}
+
+/// Which of these nodes to guess among: those within reach, or all if none is. A write that gets no answer cannot be sent again.
+pub fn worth_asking<N: Iterator<Item = NodeId>>(
+    mut nodes: N,
+    leaders: &dyn Leaders,
+) -> impl Fn(&NodeId) -> bool + use<'_, N> {
+    let has_choice = nodes.any(|node| !leaders.is_out_of_reach(node));
+    move |node| !has_choice || !leaders.is_out_of_reach(*node)
 }
 
 /// Which nodes a route asks about one partition, one after the other.
@@ -87,7 +101,7 @@ impl Search {
                 self.believed = believed;
                 node
             }
-            (None, _) => self.next_of(partition, leaders.here()),
+            (None, _) => self.next_of(partition, leaders),
         };
         self.ask(node)
     }
@@ -102,8 +116,11 @@ impl Search {
         self.begin(partition);
         let here = leaders.here();
         let is_fresh = leaders.is_fresh(partition.id);
-        let may_ask = |node: &NodeId| *node != here || is_fresh;
-        self.replicas = partition.replicas.iter().filter(|(node, _)| may_ask(node)).count();
+        let nodes = partition.replicas.iter().map(|(node, _)| *node);
+        let may_answer = |node: &NodeId| *node != here || is_fresh;
+        let is_worth_asking = worth_asking(nodes.clone().filter(may_answer), leaders);
+        let may_ask = |node: &NodeId| may_answer(node) && is_worth_asking(node);
+        self.replicas = nodes.clone().filter(may_ask).count();
         let node = match self.next.take().filter(may_ask) {
             Some(next) => next,
             None if self.asked == 0 && is_fresh => here,
@@ -113,7 +130,6 @@ impl Search {
                 leader
             }
             None => {
-                let nodes = partition.replicas.iter().map(|(node, _)| *node);
                 let last = self.last.unwrap_or(here);
                 // Those behind the last, then those before it and itself.
                 let behind = nodes.clone().skip_while(|node| *node != last).skip(1);
@@ -136,9 +152,11 @@ impl Search {
     }
 
     /// The node of the replica behind the one that was asked last; at first, and if that has none, the one
-    /// at `first`, or else the first of all.
-    fn next_of(&self, partition: &PartitionDescription, first: NodeId) -> NodeId {
-        let nodes = || partition.replicas.iter().map(|(node, _)| *node);
+    /// here, or else the first of all.
+    fn next_of(&self, partition: &PartitionDescription, leaders: &dyn Leaders) -> NodeId {
+        let all = partition.replicas.iter().map(|(node, _)| *node);
+        let is_worth_asking = worth_asking(all.clone(), leaders);
+        let (nodes, first) = (|| all.clone().filter(&is_worth_asking), leaders.here());
         let next = match self.last.and_then(|last| nodes().position(|node| node == last)) {
             Some(at) => nodes().cycle().nth(at + 1),
             None => nodes().find(|node| *node == first).or_else(|| nodes().next()),

@@ -16,7 +16,7 @@ mod serve;
 mod testing;
 mod write;
 
-pub use leaders::{Alone, Leaders};
+pub use leaders::{Alone, Leaders, worth_asking};
 pub use read::{ReadRoute, ReadStep};
 pub use reading::{OnePart, Reading};
 pub use serve::{ServedRead, ServedReadStep, ServedWrite, ServedWriteStep};

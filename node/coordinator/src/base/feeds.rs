@@ -10,7 +10,7 @@ use stator_operation::feed::{Delivery, Feed, Taken};
 use stator_operation::transaction::Admission;
 use stator_replica::feed::{self, FeedRequest};
 use stator_replica::{Event, NotDone, ReplicaHandle};
-use stator_route::Leaders as _;
+use stator_route::{Leaders, worth_asking};
 use tokio::sync::oneshot;
 
 use crate::base::quorum_has_room;
@@ -79,8 +79,10 @@ async fn feed_part(env: &impl Environment, source: &ReplicaHandle, feed: Feed) -
         let Some(first) = feed.location() else { return Delivered::All };
         let found = env.view(|view| {
             let partition = view.catalog.locate(feed.index, &first)?;
-            let leader = Known::new(env, view).leader(partition.id);
-            Some((Arc::clone(partition), leader.unwrap_or_else(|| in_turn(partition, attempt))))
+            let known = Known::new(env, view);
+            let node =
+                known.leader(partition.id).unwrap_or_else(|| in_turn(partition, &known, attempt));
+            Some((Arc::clone(partition), node))
         });
         // Without a partition the index is on its way out.
         let Some((partition, node)) = found.filter(|_| source.is_serving()) else { break };
@@ -193,7 +195,9 @@ pub(crate) fn readable<T>(
 }
 
 /// Some replica of a partition whose leader is not known: another one each time.
-fn in_turn(partition: &PartitionDescription, attempt: usize) -> NodeId {
+fn in_turn(partition: &PartitionDescription, leaders: &dyn Leaders, attempt: usize) -> NodeId {
     let nodes = partition.replicas.iter().map(|(node, _)| *node);
+    let is_worth_asking = worth_asking(nodes.clone(), leaders);
+    let nodes = nodes.filter(&is_worth_asking);
     nodes.cycle().nth(attempt % partition.replicas.len().max(1)).unwrap_or_default()
 }

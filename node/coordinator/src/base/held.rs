@@ -97,7 +97,7 @@ async fn of_one(env: &impl Environment, table: TableId) -> (TableStatistics, boo
                 continue;
             }
             let mut nodes = partition.replicas.iter().map(|(node, _)| *node);
-            match nodes.find(|node| env.is_up(*node)) {
+            match nodes.find(|node| env.is_up(*node) && !view.health.is_out_of_reach(*node)) {
                 Some(node) => {
                     elsewhere.entry(node).or_default().extend(partition.id.get().to_le_bytes());
                 }

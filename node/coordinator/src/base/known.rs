@@ -29,7 +29,7 @@ impl<E: Environment> Leaders for Known<'_, E> {
     fn leader(&self, partition: PartitionId) -> Option<NodeId> {
         match self.view.replicas.get(&partition) {
             Some(replica) => replica.leader(),
-            None => self.env.shared().leader(partition),
+            None => self.env.shared().leader(partition).filter(|node| !self.is_out_of_reach(*node)),
         }
     }
 
@@ -38,6 +38,10 @@ impl<E: Environment> Leaders for Known<'_, E> {
             let point = replica.eventual_read_point(|| self.env.now(), oldest(self.env));
             point != ReadPoint::NotServing
         })
+    }
+
+    fn is_out_of_reach(&self, node: NodeId) -> bool {
+        node != self.here() && self.view.health.is_out_of_reach(node) && !planted!(AsksOutOfReach)
     }
 }
 

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use stator_catalog::Catalog;
 use stator_model::{NodeId, PartitionId};
+use stator_route::{Leaders as _, worth_asking};
 
-use crate::{Environment, RETRY_AFTER};
+use crate::{Environment, Known, RETRY_AFTER};
 
 /// How often in a row a node is asked because another one named it, before the nodes get time to agree: two that take each other for the
 /// leader would send a request to and fro.
@@ -58,8 +59,11 @@ pub fn leader_of(env: &impl Environment, group: PartitionId) -> Option<NodeId> {
         if let Some(replica) = view.replicas.get(&group) {
             return replica.leader();
         }
-        let members = || members(&view.catalog, group).into_iter();
-        env.shared().leader(group).or_else(|| members().find(|node| env.is_up(*node)))
+        let known = Known::new(env, view);
+        known.leader(group).or_else(|| {
+            let members = members(&view.catalog, group).into_iter().filter(|node| env.is_up(*node));
+            members.clone().find(worth_asking(members, &known))
+        })
     })
 }
 

@@ -235,15 +235,21 @@ impl Monitor {
     }
 
     fn health_of(&self, node: NodeId) -> NodeHealth {
+        let is_quiet = self.peers.is_quiet(node, self.looked);
         let report =
             if node == self.here { Some(&self.own) } else { self.peers.report(node, self.looked) };
         let Some(report) = report else {
             let silence =
                 self.silent.get(&node).map(|since| Trouble { cause: Cause::Silent, since: *since });
-            return NodeHealth { troubles: silence.into_iter().collect(), ..NodeHealth::default() };
+            let troubles = silence.into_iter().collect();
+            return NodeHealth { troubles, is_out_of_reach: is_quiet, ..NodeHealth::default() };
         };
+        let troubles: Vec<_> =
+            report.troubles.iter().filter_map(|trouble| trouble.known()).collect();
+        let is_stalled = troubles.iter().any(|trouble| trouble.cause == Cause::DiskStalled);
         NodeHealth {
-            troubles: report.troubles.iter().filter_map(|trouble| trouble.known()).collect(),
+            is_out_of_reach: is_quiet || is_stalled || report.missed.contains(&self.here.get()),
+            troubles,
             unable: report.unable.and_then(|trouble| trouble.known()),
             catalog_index: Some(LogIndex::new(report.catalog_index)),
             lagging_partitions: report.lagging_partitions,

@@ -110,10 +110,17 @@ impl Peers {
 
     /// Whether a message of this node has arrived recently.
     pub(super) fn is_received(&self, node: NodeId, now: Duration) -> bool {
-        self.all
-            .get(&node)
-            .and_then(|peer| peer.received)
-            .is_some_and(|at| now < at + self.patience)
+        self.received(node).is_some_and(|at| now < at + self.patience)
+    }
+
+    /// Whether two of its greetings have not come. That is known before a leader here has lost its quorum, and clients try again.
+    pub(super) fn is_quiet(&self, node: NodeId, now: Duration) -> bool {
+        self.all.contains_key(&node)
+            && self.received(node).is_none_or(|at| now >= at + self.patience / 4)
+    }
+
+    fn received(&self, node: NodeId) -> Option<Duration> {
+        self.all.get(&node)?.received
     }
 
     /// The nodes from which messages should arrive, and do not.

@@ -137,6 +137,26 @@ fn a_stalled_disk_is_named_and_its_node_turns_clients_away_until_it_answers() {
 }
 
 #[test]
+fn a_node_is_out_of_reach_if_a_link_to_it_is_down_or_its_disk_hangs() {
+    let mut cluster = Cluster::well(5);
+    let out_of_reach = |cluster: &Cluster| {
+        let health = cluster.members[0].monitor.shared();
+        (0..5).filter(|at| health.is_out_of_reach(id(*at))).collect::<Vec<_>>()
+    };
+    assert_eq!(out_of_reach(&cluster), [0; 0]);
+    cluster.cuts.extend([(1, 0), (0, 2)]);
+    cluster.members[3].is_stalled = true;
+    (0..4).for_each(|_| cluster.round());
+    assert_eq!(out_of_reach(&cluster), [1], "that is known before any election");
+    cluster.pass(5);
+    assert_eq!(out_of_reach(&cluster), [1, 2, 3]);
+    cluster.cuts.clear();
+    cluster.members[3].is_stalled = false;
+    cluster.pass(1);
+    assert_eq!(out_of_reach(&cluster), [0; 0]);
+}
+
+#[test]
 fn a_fault_of_all_nodes_is_named_and_changes_nothing() {
     let mut cluster = Cluster::well(3);
     for member in &mut cluster.members {
