@@ -1,4 +1,4 @@
-//! The chart and the nodes of the first release are upgraded to those of this checkout, while an application works.
+//! The chart and the nodes of a release are upgraded to those of this checkout, while an application works.
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
@@ -15,9 +15,18 @@ const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../cluster/released
 
 #[tokio::test]
 async fn an_application_misses_nothing_while_the_first_release_is_upgraded() {
-    in_namespace("e2e-upgrade", async |namespace| {
+    upgrade_from("76f98db").await;
+}
+
+#[tokio::test]
+async fn nor_while_the_last_release_is_upgraded() {
+    upgrade_from("9c61f157").await;
+}
+
+async fn upgrade_from(commit: &str) {
+    in_namespace(&format!("e2e-upgrade-{commit}"), async |namespace| {
         let Release { name, home, values } = Release::installed();
-        let old = step("the first release is built", async { run(RELEASED, &[]) }).await;
+        let old = step("the release is built", async { run(RELEASED, &[commit]) }).await;
         let old = old.trim();
         helm(&["uninstall", &name, &home, "--wait"]);
         // It looks after no other namespace: nodes cannot go back to it.
@@ -27,7 +36,7 @@ async fn an_application_misses_nothing_while_the_first_release_is_upgraded() {
         );
         let install = ["install", &name, old, &home, &values, &only, "--wait", "--timeout=3m"];
         step("it is installed", async { helm(&install) }).await;
-        // Its nodes start on no disk with a folder `lost+found`, as the others of this cluster have.
+        // The nodes of the first release start on no disk with a folder `lost+found`, as the others of this cluster have.
         let _disks = small_disks(namespace).await;
         let pool = pool::with_disks_of(&namespace.name);
         namespace.apply(&pool).await.expect("a pool can be applied");
