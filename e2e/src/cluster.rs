@@ -18,6 +18,7 @@ pub use self::commands::admin;
 use crate::certificates::Authority;
 use crate::client::{ACCESS_KEY, config_without_endpoint, retrying};
 use crate::network::Network;
+use crate::regions::Link;
 use crate::run::short_intervals;
 use crate::site::{Node, START_LIMIT, Site, Starting};
 use crate::slot::Slot;
@@ -158,6 +159,31 @@ impl Cluster {
         cluster.start_all_again().await;
         cluster.put_access_key(ACCESS_KEY).await;
         cluster
+    }
+
+    /// Likewise on this host. All that the others send to the first node passes the link.
+    ///
+    /// # Panics
+    /// If one does not become ready in time.
+    pub async fn start_behind_link(count: u8) -> (Self, Link) {
+        let addresses = free_addresses(count);
+        let first = SocketAddr::from((*addresses.first().expect("it has a node"), PEER_PORT));
+        let link = Link::start(vec![first]).await;
+        let member = |(at, address): (usize, &Ipv4Addr)| {
+            let site = member_site(|data| {
+                let text = configuration(at, &addresses, data, None) + NO_DELAY;
+                match at {
+                    0 => format!("{text}advertise: {{peer: \"{}\"}}\n", link.address()),
+                    _ => text.replace(&first.to_string(), &link.address().to_string()),
+                }
+            });
+            Member { node: None, site, address: *address }
+        };
+        let members = addresses.iter().enumerate().map(member).collect();
+        let mut cluster = Self { members, network: None };
+        cluster.start_all_again().await;
+        cluster.put_access_key(ACCESS_KEY).await;
+        (cluster, link)
     }
 
     /// Likewise on this host, with a port for other regions.

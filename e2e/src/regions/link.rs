@@ -40,7 +40,7 @@ pub struct Link {
 
 impl Link {
     /// One that passes each connection to the next of these nodes that listens.
-    pub(super) async fn start(mut nodes: Vec<SocketAddr>) -> Self {
+    pub(crate) async fn start(mut nodes: Vec<SocketAddr>) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port is free");
         let address = listener.local_addr().expect("it has an address");
         let (state, mut task) = (watch::Sender::new(State::Open), JoinSet::new());

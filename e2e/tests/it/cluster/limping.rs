@@ -1,5 +1,7 @@
 //! A node that half works: it is named, others lead, and clients of ready nodes are served. Times are printed, not asserted.
 
+mod clients;
+
 use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
@@ -8,18 +10,23 @@ use serde_json::Value;
 use stator_e2e::client::{KeyAttribute, make_table};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::preload::SyncDelay;
+use stator_e2e::regions::State;
 use stator_e2e::run::{cases, evidence, is_root};
 use stator_e2e::wait::{eventually, until_ok};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, interval, timeout};
 
+use self::clients::Clients;
 use super::NODES;
 
 const TABLE: &str = "limping";
 const LIMIT: Duration = Duration::from_secs(180);
 /// A write that takes longer is sent again.
 const PATIENCE: Duration = Duration::from_secs(1);
+/// Clients count as served after so many good seconds. Acceptance watches for longer, for the node steps back only later.
+const GOOD_SECONDS: u64 = 4;
+const WATCHED_SECONDS: u64 = 25;
 const FOR_EVER: Duration = Duration::from_secs(3_600);
 /// It leads the table at first.
 const SICK: usize = 0;
@@ -67,91 +74,105 @@ async fn with_delays() -> (Cluster, Vec<SyncDelay>) {
     (cluster, delays)
 }
 
-/// To be called when a fault has begun. Waits until the status has this line, and until each node takes writes or is not ready.
-async fn until_harmless(cluster: &Cluster, fault: &str, line: &str) {
-    let (began, clients) = (Instant::now(), cluster.clients_without_retries());
-    let named = async {
+/// To be called when a fault has begun. Waits until the status has this line, another node leads, and all clients are served again.
+async fn until_harmless(cluster: &Cluster, clients: &Clients, fault: &str, line: &str) {
+    // Only acceptance has a machine that is quiet enough to compare latencies.
+    let (limit, watched) =
+        if cases(1) > 1 { (2 * clients.usual(), WATCHED_SECONDS) } else { (PATIENCE, 0) };
+    let began = Instant::now();
+    let harmless = async {
         until_troubles(cluster, |lines| lines.iter().any(|it| it.starts_with(line))).await;
-        began.elapsed().as_millis()
+        let named = began.elapsed().as_millis();
+        eventually("another leader", LIMIT, async || {
+            leader(cluster).await.filter(|it| it != "node-0")
+        })
+        .await;
+        let served = eventually("clients to be served", LIMIT, async || {
+            let served = clients.last_bad_second(began, limit);
+            (began.elapsed().as_secs() >= watched.max(served + GOOD_SECONDS)).then_some(served)
+        });
+        evidence(fault, &[("named_ms", &named), ("served_s", &served.await)]);
     };
-    let served = eventually("clients of ready nodes to be served", LIMIT, async || {
-        for (at, client) in clients.iter().enumerate().rev() {
-            (put(client).await || !cluster.is_ready(at).await).then_some(())?;
-        }
-        leader(cluster).await.filter(|name| name != "node-0")?;
-        Some(began.elapsed().as_millis())
-    });
-    let (named, served) = tokio::join!(named, served);
+    clients.beside(cluster, harmless).await;
     assert!(cluster.is_ready(SOUND).await);
-    evidence(fault, &[("named_ms", &named), ("served_ms", &served)]);
 }
 
 /// To be called when it has ended. Only the counts of acceptance wait out the probation.
-async fn until_well(mut cluster: Cluster, fault: &str) {
+async fn until_well(cluster: &Cluster, fault: &str) {
     let began = Instant::now();
     for (at, client) in cluster.clients_without_retries().iter().enumerate() {
-        cluster.until_ready(at).await;
-        eventually("a write", LIMIT, async || put(client).await.then_some(())).await;
+        eventually("a ready node that takes a write", LIMIT, async || {
+            (cluster.is_ready(at).await && put(client).await).then_some(())
+        })
+        .await;
     }
     let ready = began.elapsed().as_millis();
-    until_troubles(&cluster, <[_]>::is_empty).await;
+    until_troubles(cluster, <[_]>::is_empty).await;
     eventually("all replicas", LIMIT, async || {
-        (under_replicated(&cluster).await == 0).then_some(())
+        (under_replicated(cluster).await == 0).then_some(())
     })
     .await;
     if cases(1) > 1 {
-        eventually("its return", LIMIT, async || {
-            leader(&cluster).await.filter(|it| it == "node-0")
-        })
-        .await;
+        eventually("its return", LIMIT, async || leader(cluster).await.filter(|it| it == "node-0"))
+            .await;
         evidence(fault, &[("ready_ms", &ready), ("leads_s", &began.elapsed().as_secs())]);
     }
+}
+
+/// Likewise, and no client has had an error since before the fault.
+async fn until_well_for(clients: Clients, mut cluster: Cluster, fault: &str) {
+    clients.beside(&cluster, until_well(&cluster, fault)).await;
+    clients.assert_no_errors();
     cluster.assert_sound();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_whose_disk_hangs_is_no_replica_and_closes_its_connections() {
     let (cluster, delays) = with_delays().await;
+    let clients = Clients::start(&cluster).await;
     let mut idle = TcpStream::connect(cluster.address(SICK)).await.unwrap();
     delays[SICK].set(FOR_EVER);
-    until_harmless(&cluster, "hung-disk", "node-0: its disk hangs, since ").await;
+    until_harmless(&cluster, &clients, "hung-disk", "node-0: its disk hangs, since ").await;
     assert_eq!(under_replicated(&cluster).await, 1);
-    assert_eq!(timeout(LIMIT, idle.read(&mut [0])).await.unwrap().unwrap(), 0);
+    let read = clients.beside(&cluster, timeout(LIMIT, idle.read(&mut [0]))).await;
+    assert_eq!(read.unwrap().unwrap(), 0);
+    let unready = async || (!cluster.is_ready(SICK).await).then_some(());
+    clients.beside(&cluster, eventually("the node to be unready", LIMIT, unready)).await;
 
     let (mut stream, mut reply) =
         (TcpStream::connect(cluster.address(SICK)).await.unwrap(), String::new());
     stream.write_all(b"POST / HTTP/1.1\r\ncontent-length: 2\r\n\r\n{}").await.unwrap();
     timeout(LIMIT, stream.read_to_string(&mut reply)).await.unwrap().unwrap();
     assert!(reply.starts_with("HTTP/1.1 503") && reply.contains("for its disk hangs"), "{reply}");
-    let revoked =
-        cluster.admin_text(SOUND, &format!("access-key delete {}", put_key(&cluster).await)).await;
+    let revoked = clients.beside(&cluster, revoke_a_key(&cluster)).await;
     assert!(revoked.contains("have not confirmed that: node-0."), "{revoked}");
     delays[SICK].set(Duration::ZERO);
-    until_well(cluster, "hung-disk").await;
+    until_well_for(clients, cluster, "hung-disk").await;
 }
 
-/// Returns the id of a new access key.
-async fn put_key(cluster: &Cluster) -> String {
+/// Returns what the command prints.
+async fn revoke_a_key(cluster: &Cluster) -> String {
     let key = until_ok(LIMIT, async || cluster.try_admin(SOUND, "access-key put").await).await;
-    key.get("id").and_then(Value::as_str).expect("it has an id").to_owned()
+    let id = key.get("id").and_then(Value::as_str).expect("it has an id");
+    cluster.admin_text(SOUND, &format!("access-key delete {id}")).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_with_a_slow_disk_serves_and_does_not_lead() {
     let (cluster, delays) = with_delays().await;
+    let clients = Clients::start(&cluster).await;
     delays[SICK].set(Duration::from_millis(200));
-    until_harmless(&cluster, "slow-disk", "node-0: its disk is far slower").await;
+    until_harmless(&cluster, &clients, "slow-disk", "node-0: its disk is far slower").await;
     assert!(cluster.is_ready(SICK).await);
-    let revoked =
-        cluster.admin_text(SOUND, &format!("access-key delete {}", put_key(&cluster).await)).await;
+    let revoked = revoke_a_key(&cluster).await;
     assert!(revoked.contains("is accepted no more"), "{revoked}");
     delays[SICK].set(Duration::ZERO);
-    until_well(cluster, "slow-disk").await;
+    until_well_for(clients, cluster, "slow-disk").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn when_all_disks_stall_no_node_leaves() {
-    let (cluster, delays) = with_delays().await;
+    let (mut cluster, delays) = with_delays().await;
     let (began, client) = (Instant::now(), cluster.clients_without_retries().remove(SOUND));
     delays.iter().for_each(|delay| delay.set(FOR_EVER));
     while began.elapsed() < Duration::from_secs(30) {
@@ -165,7 +186,53 @@ async fn when_all_disks_stall_no_node_leaves() {
     })
     .await;
     delays.iter().for_each(|delay| delay.set(Duration::ZERO));
-    until_well(cluster, "all-disks").await;
+    until_well(&cluster, "all-disks").await;
+    cluster.assert_sound();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_with_slow_links_neither_leads_nor_serves() {
+    let (cluster, link) = Cluster::start_behind_link(NODES).await;
+    prepare(&cluster).await;
+    let clients = Clients::start(&cluster).await;
+    link.set(State::Slow(Duration::from_millis(200)));
+    until_harmless(&cluster, &clients, "slow-links", "node-0: its links are far slower").await;
+    let unready = async || (!cluster.is_ready(SICK).await).then_some(());
+    clients.beside(&cluster, eventually("the node to be unready", LIMIT, unready)).await;
+    link.set(State::Open);
+    until_well_for(clients, cluster, "slow-links").await;
+}
+
+/// The load is that of the tests and builds that run beside it.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_busy_machine_is_no_reason_to_move_leaders() {
+    let mut cluster = Cluster::start(NODES).await;
+    prepare(&cluster).await;
+    let (clients, mut loads) = (Clients::start(&cluster).await, Vec::new());
+    let watch = async {
+        let mut seconds = interval(Duration::from_secs(1));
+        for _ in 0..cases(10) {
+            seconds.tick().await;
+            let averages = std::fs::read_to_string("/proc/loadavg").unwrap();
+            loads.push(averages.split(' ').next().unwrap().parse::<f32>().unwrap());
+        }
+    };
+    clients.beside(&cluster, watch).await;
+    let logs: String = (0..cluster.size()).map(|at| cluster.site(at).log()).collect();
+    let bars_leading = |line: &&str| {
+        let causes = ["slow-disk", "slow-links", "disk-stalled", "link-cut"];
+        line.contains("is in trouble") && causes.iter().any(|cause| line.contains(cause))
+    };
+    let moves: Vec<_> = logs.lines().filter(bars_leading).collect();
+    assert!(moves.len() <= 2, "{moves:#?}");
+    loads.sort_by(f32::total_cmp);
+    let (minutes, load, writes) =
+        (loads.len() / 60, loads[loads.len() / 2], clients.assert_no_errors());
+    evidence(
+        "busy-machine",
+        &[("minutes", &minutes), ("load", &load), ("writes", &writes), ("moves", &moves.len())],
+    );
+    cluster.assert_sound();
 }
 
 async fn cut(fault: &str, links: &[(usize, usize)], line: &str) {
@@ -174,10 +241,11 @@ async fn cut(fault: &str, links: &[(usize, usize)], line: &str) {
     }
     let cluster = Cluster::start_apart(NODES).await;
     prepare(&cluster).await;
+    let clients = Clients::start(&cluster).await;
     links.iter().for_each(|(from, to)| cluster.cut(*from, *to));
-    until_harmless(&cluster, fault, line).await;
+    until_harmless(&cluster, &clients, fault, line).await;
     links.iter().for_each(|(from, to)| cluster.mend(*from, *to));
-    until_well(cluster, fault).await;
+    until_well_for(clients, cluster, fault).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
