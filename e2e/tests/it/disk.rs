@@ -147,6 +147,17 @@ async fn a_directory_that_another_node_uses_is_refused() {
     assert!(node.stop().await.success(), "the first one is not disturbed");
 }
 
+#[tokio::test]
+async fn a_limit_of_open_files_that_connections_would_use_up_is_refused() {
+    let mut command = tokio::process::Command::new("sh");
+    command.args(["-c", "ulimit -n 128 && exec \"$0\" dev --in-memory --listen 127.0.0.1:0"]);
+    let ended = command.arg(stator_e2e::site::binary()).kill_on_drop(true).output();
+    let output = tokio::time::timeout(stator_e2e::site::START_LIMIT, ended).await.unwrap().unwrap();
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(1), "{said}");
+    assert!(said.contains("may open only 128 files, and needs 256"), "{said}");
+}
+
 /// Each part of the directory says its version, and a later one is not guessed at.
 #[tokio::test]
 async fn a_directory_of_a_later_version_is_refused() {

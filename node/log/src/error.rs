@@ -28,8 +28,8 @@ pub enum Error {
     },
     /// Bytes that had been synced, and perhaps acknowledged, are gone or changed.
     #[error(
-        "{path} is damaged at byte {offset}: {lost}; nothing was changed: put back the file as it \
-         was, or rebuild this node's replicas under new ids from their peers"
+        "{path} is damaged at byte {offset}: {lost}; nothing was changed: rebuild this node's \
+         replicas from the other nodes"
     )]
     Damage {
         /// The damaged file; the missing one if a file is missing.
@@ -41,8 +41,8 @@ pub enum Error {
     },
     /// There is no log where one must be.
     #[error(
-        "{path} holds no segment of a Raft log, though {}: put back its files, or rebuild this \
-         node's replicas under new ids from their peers",
+        "{path} holds no segment of a Raft log, though {}: rebuild this node's replicas from the \
+         other nodes",
         expectation(expected.as_ref())
     )]
     Absent {

@@ -70,7 +70,7 @@ use crate::regions::Dialler;
 use crate::workload::watch_disk;
 use crate::{clock, peer, random};
 
-pub(crate) use self::damage::is_damage;
+pub(crate) use self::damage::{DAMAGE_ADVICE, is_damage};
 pub(crate) use self::environment::PARTITIONS;
 pub(crate) use self::own_store::OwnStore;
 pub(crate) use self::stopped::Stopped;

@@ -24,7 +24,6 @@ mod parent;
 mod sidecar;
 mod signals;
 
-use std::error::Error;
 use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::process::ExitCode;
@@ -69,6 +68,10 @@ enum StartError {
     Exposed { option: &'static str, address: SocketAddr },
     #[error("cannot listen on {address}: {}", bind_hint(source, option))]
     Bind { option: &'static str, address: SocketAddr, source: io::Error },
+    #[error(
+        "this process may open only {allowed} files, and needs {needed}: raise the limit, as by `ulimit -n 65536`"
+    )]
+    FewFiles { allowed: u64, needed: u64 },
     #[error("cannot start threads: raise the limit of processes or of memory")]
     Threads(#[source] io::Error),
     #[error(transparent)]
@@ -108,6 +111,7 @@ impl StartError {
             Self::Node(error) if node::is_damage(error) => stator_admin::EXIT_DAMAGED,
             Self::Exposed { .. } => EXIT_USAGE,
             Self::Bind { .. }
+            | Self::FewFiles { .. }
             | Self::Threads(_)
             | Self::Config(_)
             | Self::DevCertificate(_)
@@ -237,10 +241,14 @@ fn dev(options: &Dev) -> Result<(), StartError> {
 }
 
 /// Says why the process does not start: to a person, or as a line like all others to a program.
-fn complain(error: &(dyn Error + 'static), format: LogFormat) {
+fn complain(error: &StartError, format: LogFormat) {
+    let advice = (error.exit_code() == stator_admin::EXIT_DAMAGED).then_some(node::DAMAGE_ADVICE);
     match format {
-        LogFormat::Text => _ = writeln!(io::stderr(), "stator-node: {}", Chain(error)),
-        LogFormat::Json => tracing::error!(error = %Chain(error), "cannot start"),
+        LogFormat::Text => {
+            let advice = advice.map(|advice| format!(". {advice}")).unwrap_or_default();
+            _ = writeln!(io::stderr(), "stator-node: {}{advice}", Chain(error));
+        }
+        LogFormat::Json => tracing::error!(error = %Chain(error), advice, "cannot start"),
     }
 }
 

@@ -82,6 +82,7 @@ async fn a_node_with_a_damaged_log_says_so_and_is_replaced_alone() {
         File::options().write(true).open(file.unwrap().path()).unwrap().set_len(40).unwrap();
     }
     assert_eq!(cluster.refused_starts(&[0]).await, [Some(65)]);
+    assert!(cluster.site(0).log().contains("`stator-node admin replace NAME`"));
 
     until_ok(REPAIR_LIMIT, async || cluster.try_admin(2, "replace node-0").await).await;
     let refusal = cluster.try_admin(2, "replace node-1").await.unwrap_err();

@@ -65,7 +65,7 @@ fn damage_names_the_file_and_says_what_to_do() {
     assert_eq!((path, *offset), (&file, 4096));
     let message = error.to_string();
     assert!(message.contains("damaged at byte 4096"), "{message}");
-    assert!(message.contains("put back"), "{message}");
+    assert!(message.contains("rebuild"), "{message}");
 }
 
 #[test]

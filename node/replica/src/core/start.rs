@@ -102,7 +102,7 @@ pub enum StartError {
     /// A tablet does not hold what was durable: files of the store are missing or older copies.
     #[error(
         "{partition}: the store holds it up to {applied}, but had synced it up to {durable}: \
-         files of the store are missing or were replaced by older copies; restore them"
+         files of the store are missing or were replaced by older copies"
     )]
     StoreBehind {
         /// The partition.
@@ -115,7 +115,7 @@ pub enum StartError {
     /// The log misses entries between the tablet and its first.
     #[error(
         "{partition}: the store holds it up to {applied}, but the Raft log begins at {first}: \
-         files of one of them are missing or were replaced by older copies; restore them"
+         files of one of them are missing or were replaced by older copies"
     )]
     Gap {
         /// The partition.
@@ -129,7 +129,7 @@ pub enum StartError {
     /// store had it.
     #[error(
         "{partition}: store and Raft log hold it up to {reached}, but it was committed up to \
-         {committed}: files of the store are missing or were replaced by older copies; restore them"
+         {committed}: files of the store are missing or were replaced by older copies"
     )]
     Lost {
         /// The partition.

@@ -10,6 +10,11 @@ use stator_replica::StartError;
 
 use super::data_dir;
 
+/// What follows each message about damage that ends a process.
+pub(crate) const DAMAGE_ADVICE: &str = "Do not put back an older copy of the files: the node would forget what it has confirmed. \
+    If other nodes have its data, run `stator-node admin replace NAME` at one of them, and start it on an empty disk. \
+    On Kubernetes the operator does that. Otherwise restore a backup";
+
 /// Whether an error, or one of its causes, is damage.
 pub(crate) fn is_damage(error: &(dyn Error + 'static)) -> bool {
     successors(Some(error), |error| (*error).source()).any(|error| {

@@ -95,7 +95,7 @@ pub enum Error {
         found: String,
     },
     /// IDENTITY does not say what it must.
-    #[error("{path} is damaged: {what}; restore it from a copy")]
+    #[error("{path} is damaged: {what}")]
     Damaged {
         /// The file.
         path: PathBuf,
@@ -114,10 +114,7 @@ pub enum Error {
         found: u32,
     },
     /// A file that must be there is not.
-    #[error(
-        "{path} is missing: without it this node could break a promise that it gave to others; restore it \
-         from a copy, or start on an empty directory"
-    )]
+    #[error("{path} is missing: without it this node could break a promise that it gave to others")]
     Missing {
         /// The file.
         path: PathBuf,

@@ -137,8 +137,9 @@ pub(super) struct Parts {
 /// Says why, and ends the process: see the module.
 pub(super) fn fail_stop(what: &'static str, error: &(dyn Error + 'static)) -> ! {
     let causes = describe(error);
-    tracing::error!(causes, "{what}; the process ends, what was acknowledged is safe");
-    std::process::exit(if super::is_damage(error) { stator_admin::EXIT_DAMAGED.into() } else { 1 })
+    let advice = super::is_damage(error).then_some(super::DAMAGE_ADVICE);
+    tracing::error!(causes, advice, "{what}; the process ends, what was acknowledged is safe");
+    std::process::exit(if advice.is_some() { stator_admin::EXIT_DAMAGED.into() } else { 1 })
 }
 
 /// Logs that a partition could not be read, as `what`. Ends the process where going on would answer from a state that the disk may

@@ -26,6 +26,8 @@ use crate::turns::{Apart, threads, threads_apart};
 const ABANDON_TIME: Duration = Duration::from_secs(1);
 /// Files that the process may have open beside its connections: segments, tables, threads.
 const FILES_RESERVED: u64 = 2_000;
+/// With fewer, idle connections take the files that the store needs, and the node ends.
+const FILES_NEEDED: u64 = 256;
 /// More open files than this are of no use. macOS names no maximum, and may refuse more than its `OPEN_MAX`.
 const FILES_WANTED: u64 =
     if cfg!(all(target_os = "linux", not(portable))) { 1_048_576 } else { 10_240 };
@@ -76,7 +78,7 @@ impl Around {
         admin: Named,
         options: admin::Options,
     ) -> Result<Self, StartError> {
-        let limits = Limits { connections: connections(raise_open_files()), ..Limits::default() };
+        let limits = Limits { connections: connections(raise_open_files())?, ..Limits::default() };
         let port =
             Port::take(client.1).map_err(|source| StartError::bind(client.0, client.1, source))?;
         let listener = listen(admin)?;
@@ -208,10 +210,13 @@ fn raise_open_files() -> u64 {
 }
 
 /// Connections that fit into so many open files, at most as many as the edge wants.
-fn connections(open_files: u64) -> usize {
+fn connections(open_files: u64) -> Result<usize, StartError> {
+    if open_files < FILES_NEEDED {
+        return Err(StartError::FewFiles { allowed: open_files, needed: FILES_NEEDED });
+    }
     let wanted = Limits::default().connections;
     let possible = open_files.saturating_sub(FILES_RESERVED).max(open_files / 2);
-    usize::try_from(possible).unwrap_or(usize::MAX).min(wanted)
+    Ok(usize::try_from(possible).unwrap_or(usize::MAX).min(wanted))
 }
 
 #[cfg(test)]
@@ -220,8 +225,7 @@ mod tests {
 
     #[test]
     fn connections_leave_files_for_the_store() {
-        assert_eq!(connections(1_024), 512);
-        assert_eq!(connections(20_000), 18_000);
-        assert_eq!(connections(1_048_576), 20_000);
+        let found = [255, 256, 1_024, 20_000, 1_048_576].map(|files| connections(files).ok());
+        assert_eq!(found, [None, Some(128), Some(512), Some(18_000), Some(20_000)]);
     }
 }
