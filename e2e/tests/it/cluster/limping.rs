@@ -74,15 +74,27 @@ async fn with_delays() -> (Cluster, Vec<SyncDelay>) {
     (cluster, delays)
 }
 
+/// How long it took from the start of a fault until it was named, and until clients were served again.
+struct Onset {
+    fault: &'static str,
+    named_ms: u128,
+    served_s: u64,
+}
+
 /// To be called when a fault has begun. Waits until the status has this line, another node leads, and all clients are served again.
-async fn until_harmless(cluster: &Cluster, clients: &Clients, fault: &str, line: &str) {
+async fn until_harmless(
+    cluster: &Cluster,
+    clients: &Clients,
+    fault: &'static str,
+    line: &str,
+) -> Onset {
     // Only acceptance has a machine that is quiet enough to compare latencies.
     let (limit, watched) =
         if cases(1) > 1 { (2 * clients.usual(), WATCHED_SECONDS) } else { (PATIENCE, 0) };
     let began = Instant::now();
     let harmless = async {
         until_troubles(cluster, |lines| lines.iter().any(|it| it.starts_with(line))).await;
-        let named = began.elapsed().as_millis();
+        let named_ms = began.elapsed().as_millis();
         eventually("another leader", LIMIT, async || {
             leader(cluster).await.filter(|it| it != "node-0")
         })
@@ -91,14 +103,15 @@ async fn until_harmless(cluster: &Cluster, clients: &Clients, fault: &str, line:
             let served = clients.last_bad_second(began, limit);
             (began.elapsed().as_secs() >= watched.max(served + GOOD_SECONDS)).then_some(served)
         });
-        evidence(fault, &[("named_ms", &named), ("served_s", &served.await)]);
+        Onset { fault, named_ms, served_s: served.await }
     };
-    clients.beside(cluster, harmless).await;
+    let onset = clients.beside(cluster, harmless).await;
     assert!(cluster.is_ready(SOUND).await);
+    onset
 }
 
-/// To be called when it has ended. Only the counts of acceptance wait out the probation.
-async fn until_well(cluster: &Cluster, fault: &str) {
+/// To be called when it has ended. Returns how long it took until all nodes were ready.
+async fn until_well(cluster: &Cluster) -> Duration {
     let began = Instant::now();
     for (at, client) in cluster.clients_without_retries().iter().enumerate() {
         eventually("a ready node that takes a write", LIMIT, async || {
@@ -106,22 +119,32 @@ async fn until_well(cluster: &Cluster, fault: &str) {
         })
         .await;
     }
-    let ready = began.elapsed().as_millis();
+    let ready = began.elapsed();
     until_troubles(cluster, <[_]>::is_empty).await;
     eventually("all replicas", LIMIT, async || {
         (under_replicated(cluster).await == 0).then_some(())
     })
     .await;
-    if cases(1) > 1 {
-        eventually("its return", LIMIT, async || leader(cluster).await.filter(|it| it == "node-0"))
-            .await;
-        evidence(fault, &[("ready_ms", &ready), ("leads_s", &began.elapsed().as_secs())]);
-    }
+    ready
 }
 
-/// Likewise, and no client has had an error since before the fault.
-async fn until_well_for(clients: Clients, mut cluster: Cluster, fault: &str) {
-    clients.beside(&cluster, until_well(&cluster, fault)).await;
+/// Likewise, and no client has had an error since before the fault. Only the counts of acceptance wait out the probation.
+async fn until_well_for(clients: Clients, mut cluster: Cluster, onset: Onset) {
+    let ended = Instant::now();
+    let ready = clients.beside(&cluster, until_well(&cluster)).await;
+    if cases(1) > 1 {
+        let leads = async || leader(&cluster).await.filter(|name| name == "node-0");
+        clients.beside(&cluster, eventually("its return", LIMIT, leads)).await;
+        evidence(
+            onset.fault,
+            &[
+                ("named_ms", &onset.named_ms),
+                ("served_s", &onset.served_s),
+                ("ready_ms", &ready.as_millis()),
+                ("leads_s", &ended.elapsed().as_secs()),
+            ],
+        );
+    }
     clients.assert_no_errors();
     cluster.assert_sound();
 }
@@ -132,7 +155,8 @@ async fn a_node_whose_disk_hangs_is_no_replica_and_closes_its_connections() {
     let clients = Clients::start(&cluster).await;
     let mut idle = TcpStream::connect(cluster.address(SICK)).await.unwrap();
     delays[SICK].set(FOR_EVER);
-    until_harmless(&cluster, &clients, "hung-disk", "node-0: its disk hangs, since ").await;
+    let onset =
+        until_harmless(&cluster, &clients, "hung-disk", "node-0: its disk hangs, since ").await;
     assert_eq!(under_replicated(&cluster).await, 1);
     let read = clients.beside(&cluster, timeout(LIMIT, idle.read(&mut [0]))).await;
     assert_eq!(read.unwrap().unwrap(), 0);
@@ -147,7 +171,7 @@ async fn a_node_whose_disk_hangs_is_no_replica_and_closes_its_connections() {
     let revoked = clients.beside(&cluster, revoke_a_key(&cluster)).await;
     assert!(revoked.contains("have not confirmed that: node-0."), "{revoked}");
     delays[SICK].set(Duration::ZERO);
-    until_well_for(clients, cluster, "hung-disk").await;
+    until_well_for(clients, cluster, onset).await;
 }
 
 /// Returns what the command prints.
@@ -162,12 +186,13 @@ async fn a_node_with_a_slow_disk_serves_and_does_not_lead() {
     let (cluster, delays) = with_delays().await;
     let clients = Clients::start(&cluster).await;
     delays[SICK].set(Duration::from_millis(200));
-    until_harmless(&cluster, &clients, "slow-disk", "node-0: its disk is far slower").await;
+    let onset =
+        until_harmless(&cluster, &clients, "slow-disk", "node-0: its disk is far slower").await;
     assert!(cluster.is_ready(SICK).await);
     let revoked = revoke_a_key(&cluster).await;
     assert!(revoked.contains("is accepted no more"), "{revoked}");
     delays[SICK].set(Duration::ZERO);
-    until_well_for(clients, cluster, "slow-disk").await;
+    until_well_for(clients, cluster, onset).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -186,7 +211,7 @@ async fn when_all_disks_stall_no_node_leaves() {
     })
     .await;
     delays.iter().for_each(|delay| delay.set(Duration::ZERO));
-    until_well(&cluster, "all-disks").await;
+    until_well(&cluster).await;
     cluster.assert_sound();
 }
 
@@ -196,11 +221,12 @@ async fn a_node_with_slow_links_neither_leads_nor_serves() {
     prepare(&cluster).await;
     let clients = Clients::start(&cluster).await;
     link.set(State::Slow(Duration::from_millis(200)));
-    until_harmless(&cluster, &clients, "slow-links", "node-0: its links are far slower").await;
+    let onset =
+        until_harmless(&cluster, &clients, "slow-links", "node-0: its links are far slower").await;
     let unready = async || (!cluster.is_ready(SICK).await).then_some(());
     clients.beside(&cluster, eventually("the node to be unready", LIMIT, unready)).await;
     link.set(State::Open);
-    until_well_for(clients, cluster, "slow-links").await;
+    until_well_for(clients, cluster, onset).await;
 }
 
 /// The load is that of the tests and builds that run beside it.
@@ -235,7 +261,7 @@ async fn a_busy_machine_is_no_reason_to_move_leaders() {
     cluster.assert_sound();
 }
 
-async fn cut(fault: &str, links: &[(usize, usize)], line: &str) {
+async fn cut(fault: &'static str, links: &[(usize, usize)], line: &str) {
     if !is_root("make network namespaces") {
         return;
     }
@@ -243,9 +269,9 @@ async fn cut(fault: &str, links: &[(usize, usize)], line: &str) {
     prepare(&cluster).await;
     let clients = Clients::start(&cluster).await;
     links.iter().for_each(|(from, to)| cluster.cut(*from, *to));
-    until_harmless(&cluster, &clients, fault, line).await;
+    let onset = until_harmless(&cluster, &clients, fault, line).await;
     links.iter().for_each(|(from, to)| cluster.mend(*from, *to));
-    until_well_for(clients, cluster, fault).await;
+    until_well_for(clients, cluster, onset).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
