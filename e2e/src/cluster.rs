@@ -375,6 +375,19 @@ impl Cluster {
         self.until_ready(at).await;
     }
 
+    /// The same for all members, which are ready only together.
+    ///
+    /// # Panics
+    /// If one does not run.
+    pub async fn resume_all(&mut self) {
+        for at in 0..self.size() {
+            self.running(at).signal("CONT").await;
+        }
+        for at in 0..self.size() {
+            self.until_ready(at).await;
+        }
+    }
+
     /// Starts a member that does not run, on the files that it has, and waits until it is ready.
     ///
     /// # Panics

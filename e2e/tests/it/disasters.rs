@@ -11,6 +11,7 @@ mod loads;
 mod lost_cluster;
 mod many_tables;
 mod random_steps;
+mod snapshots;
 mod typing_errors;
 
 use std::path::Path;

@@ -202,7 +202,7 @@ async fn a_cluster_on_a_copy_of_the_files_of_another_uploads_nothing_and_says_ar
 
     let (copy, mut other) = (Database::on(copy).await, Load::new(2, 200, Some(400)));
     other.write(&copy.client, 50).await;
-    let is_taken = async || copy.site().log().contains("ArchiveTaken: two nodes").then_some(());
+    let is_taken = async || copy.site().log().contains("ArchiveTaken: a past state").then_some(());
     copy.until("ArchiveTaken in the log", is_taken).await;
     other.write(&copy.client, 50).await;
     assert_eq!(readable(&other, &moto.objects().await), 0);

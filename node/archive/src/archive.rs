@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use bytes::Bytes;
 use futures_util::future::join_all;
 use prost::Message;
-use stator_model::{ArchivedTable, BackupId, ClusterId, DescriptionVersion, NodeId, StartNumber};
+use stator_model::{ArchivedTable, BackupId, ClusterId, DescriptionVersion, NodeId};
 
 use crate::keys::{Cipher, Wrapped, derive};
 use crate::object::{Draft, Head, Object, Seal, head_bytes};
@@ -116,34 +116,6 @@ impl Archive {
     /// The cluster that it writes for.
     pub const fn cluster(&self) -> ClusterId {
         self.cluster
-    }
-
-    /// Says that this process writes as this node. `process` is random, and the same for all its life.
-    ///
-    /// A guard against clusters whose disks are copies of each other. The one that started later notices it only the next time.
-    ///
-    /// # Errors
-    /// [`Error::Taken`] if another one does that has started as often or more often, or ever did.
-    pub async fn claim(
-        &self,
-        node: NodeId,
-        start: StartNumber,
-        process: &[u8],
-    ) -> Result<(), Error> {
-        let name = format!("{}/nodes/{node}", self.cluster);
-        let own = Bytes::from([&start.0.to_be_bytes(), process].concat());
-        let other = match self.open_plain(&name).await {
-            Ok(object) if object.content == own => return Ok(()),
-            Ok(object) => object.content.first_chunk().copied().map(u32::from_be_bytes),
-            Err(error) if error.unreadable().is_some() => None,
-            Err(error) => return Err(error),
-        };
-        if other.is_some_and(|other| other >= start.0) {
-            // No start gets past this, so that the other one stops, too.
-            self.put_plain(&name, u32::MAX.to_be_bytes().to_vec().into()).await?;
-            return Err(Error::Taken(name));
-        }
-        self.put_plain(&name, own).await
     }
 
     /// Says under which name this cluster knows the store.
@@ -404,7 +376,7 @@ impl Archive {
         Head::read(name, if needed > first_bytes { get(needed).await? } else { first })
     }
 
-    async fn open_plain(&self, name: &str) -> Result<Object, Error> {
+    pub(crate) async fn open_plain(&self, name: &str) -> Result<Object, Error> {
         self.head(name, FIRST_BYTES).await?.open(name, None)
     }
 

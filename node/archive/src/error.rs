@@ -39,12 +39,13 @@ pub enum Error {
         "the archive is encrypted under key {0}, which the key ring of the object store does not have"
     )]
     NoKey(u32),
-    /// Another process writes as this node.
+    /// The folder of the cluster has a later state of it, as this claim shows.
     #[error(
-        "ArchiveTaken: two nodes with the same ids have written to this archive, for the disk of one is a copy of the other's. \
-         Give the copy another prefix, then delete object {0}"
+        "ArchiveTaken: a past state. The archive has come further than the disks of this cluster, as {0} shows: they were put back \
+         from snapshots, or a copy of them has run. Nothing is written or deleted there. Give the store another prefix, and declare \
+         the old one under another name to restore from it"
     )]
-    Taken(String),
+    PastState(String),
     /// The folder of the cluster belongs to another forming of it, as this object shows.
     #[error(
         "ArchiveTaken: another cluster with the same id has written this archive, as {0} shows. This one can restore from it, and \
@@ -105,7 +106,7 @@ impl Error {
             Self::Store(_)
             | Self::Newer { .. }
             | Self::NoKey(_)
-            | Self::Taken(_)
+            | Self::PastState(_)
             | Self::Foreign(_)
             | Self::Scratch(_)
             | Self::Unrestorable { .. } => None,

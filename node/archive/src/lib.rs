@@ -24,6 +24,7 @@ mod archive;
 mod base;
 mod bucket;
 mod check;
+mod claim;
 mod cover;
 mod error;
 mod inventory;

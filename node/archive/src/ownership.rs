@@ -50,10 +50,9 @@ impl Archive {
         if !marks.is_empty() {
             return Ok(Ownership::Marked);
         }
-        let mut writers = self.list(&format!("{cluster}/nodes")).await?;
-        writers.retain(|it| !it.name.contains(names::PROBE));
-        let mut nodes = forming.nodes.iter().chain([&forming.founder]).map(NodeId::to_string);
-        if nodes.any(|node| writers.iter().any(|it| names::last(&it.name) == node)) {
+        let mut writers = self.claims().await?;
+        let mut nodes = forming.nodes.iter().chain([&forming.founder]);
+        if nodes.any(|node| writers.contains(&self.claim_name(*node))) {
             return Ok(Ownership::Evident);
         }
         let table_names = self.table_names(cluster).await?;
@@ -63,7 +62,7 @@ impl Archive {
             }
         }
         let table = table_names.first().map(|name| format!("{cluster}/tables/{name}"));
-        let other = table.or_else(|| writers.pop().map(|it| it.name));
+        let other = table.or_else(|| writers.pop_last());
         other.map_or(Ok(Ownership::Empty), |other| Err(Error::Foreign(other)))
     }
 

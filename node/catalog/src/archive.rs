@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use stator_model::lives::LifeId;
 use stator_model::{
-    BackupId, BackupKind, BackupState, ObjectStore, PartitionId, RecoveryDays, TableId, TableSize,
-    UnixMillis,
+    BackupId, BackupKind, BackupState, NodeId, ObjectStore, PartitionId, RecoveryDays, TableId,
+    TableSize, UnixMillis,
 };
 
 /// Backups of a cluster, at most: every node has all their records in memory.
@@ -14,9 +15,23 @@ pub(crate) const OBJECT_STORES: usize = 100;
 /// Tables that are restored or imported at one time, at most, as in the service.
 pub(crate) const LOADS: usize = 50;
 
+/// Claims of a later state that the catalog remembers, at most.
+pub(crate) const LATER_CLAIMS: usize = 16;
+
+/// A claim in an object store that the disk of its node has not passed. The folder that has it belongs to a later state of the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LaterClaim {
+    /// The node.
+    pub node: NodeId,
+    /// The life that made it.
+    pub life: LifeId,
+}
+
 /// See the module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ArchiveCommand {
+    /// A node has found this.
+    NoteLaterClaim(LaterClaim),
     /// The store of this name is so.
     PutStore(Arc<ObjectStore>),
     /// The same, though the store is in use and gets another URI: its objects were copied there.

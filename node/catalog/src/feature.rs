@@ -83,6 +83,8 @@ impl FeatureLevel {
     pub const SEARCH_CONDITIONS: Self = Self(15);
     /// Nodes ask each other about their stores, and a replica may ask to move to another keyspace.
     pub const STORAGE: Self = Self(15);
+    /// Nodes send log marks, and the catalog notes claims of a later state of the cluster.
+    pub const LOG_MARKS: Self = Self(15);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(16);
 

@@ -74,6 +74,7 @@ impl Founding {
         let meta = Meta {
             is_balance_paused: false,
             unchecked_tables: Vec::new(),
+            later_claims: Vec::new(),
             cluster: self.cluster,
             node: founder,
             replica: first_replica,

@@ -59,7 +59,7 @@ mod trigger;
 pub use access_key::{
     AccessKey, AccessKeyCommand, AccessKeyError, AccessKeyId, Assumers, Grant, Secret, Trust,
 };
-pub use archive::{ArchiveCommand, ArchiveRefusal, NewBackup};
+pub use archive::{ArchiveCommand, ArchiveRefusal, LaterClaim, NewBackup};
 pub use catalog::Catalog;
 pub use change::Change;
 pub use command::{Claim, Command, Decision, IndexRefusal, NewTable, Outcome, Refusal};

@@ -172,4 +172,6 @@ pub struct Meta {
     pub next_catalog_replica: ReplicaId,
     /// See [`Catalog::unchecked_tables`](crate::Catalog::unchecked_tables). Some may be deleted since.
     pub unchecked_tables: Vec<TableId>,
+    /// See [`Catalog::later_claims`](crate::Catalog::later_claims).
+    pub later_claims: Vec<crate::LaterClaim>,
 }

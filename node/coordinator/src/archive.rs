@@ -3,6 +3,7 @@
 //! | work | done by | module |
 //! |---|---|---|
 //! | packs of changes, and bases | the leaders of a table's partitions | `packs`, `bases` |
+//! | whether the cluster may write in a store | each node | `claims` |
 //! | packs that tables share; their merge | each node; the leader of the catalog | `sharing` |
 //! | whether the store has what is promised | the leader of the catalog | `promises`, `losses` |
 //! | how far all of them are | any node, which asks them | `status` |
@@ -15,6 +16,7 @@
 
 pub mod backups;
 mod bases;
+pub(crate) mod claims;
 pub(crate) mod housekeeping;
 pub(crate) mod inventory;
 mod load;
@@ -35,7 +37,7 @@ mod stores;
 use std::pin::pin;
 
 use futures_util::future::select;
-use stator_model::{PartitionId, TableId};
+use stator_model::{DEFAULT_STORE, PartitionId, TableId};
 use stator_replica::Published;
 
 pub use self::housekeeping::{keep_house, needs};
@@ -74,6 +76,9 @@ pub(crate) fn tasks(view: &Published) -> Vec<Task> {
     }
     tasks.extend(inventory::is_wanted(view).then_some(Task::Inventory));
     tasks.extend(sharing::merges(view).then_some(Task::MergePacks));
+    if view.catalog.backups().next().is_some() || claims::is_used(&view.catalog, DEFAULT_STORE) {
+        tasks.push(Task::Claims);
+    }
     if view.catalog.object_stores().any(|store| !store.keys.0.is_empty()) {
         tasks.push(Task::DataKeys);
     }

@@ -82,7 +82,8 @@ pub fn answer(env: &impl Environment, question: &[u8]) -> Bytes {
     tables.sort_by_key(|table| Reverse(table.live_bytes + table.dead_bytes));
     tables.truncate(LISTED);
     let FileBytes { live, dead } = keyspaces.iter().map(KeyspaceUsage::bytes).sum();
-    let usage = StoreUsage { start: env.start().0, live_bytes: live, dead_bytes: dead, tables };
+    let start = env.log_progress().mark().start.0;
+    let usage = StoreUsage { start, live_bytes: live, dead_bytes: dead, tables };
     serde_json::to_vec(&usage).unwrap_or_default().into()
 }
 

@@ -58,6 +58,7 @@ async fn run(env: &impl Environment, task: Task) {
         Task::Restore(partition) => Box::pin(archive::restore::run(env, partition)).await,
         Task::Backup(id) => Box::pin(archive::backups::complete(env, id)).await,
         Task::Housekeeping => Box::pin(archive::housekeeping::run(env)).await,
+        Task::Claims => Box::pin(archive::claims::run(env)).await,
         Task::DataKeys => Box::pin(archive::keep_keys(env)).await,
         Task::Inventory => Box::pin(archive::inventory::run(env)).await,
         Task::MergePacks => Box::pin(archive::sharing::merge(env)).await,

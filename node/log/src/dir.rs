@@ -8,7 +8,7 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::codec::disk_length;
 use crate::error::Error;
-use crate::{horizon, segment};
+use crate::{horizon, lives, segment};
 
 /// What a disk wants memory, places and lengths to be multiples of, at most.
 const DIRECT_BLOCK: usize = 4096;
@@ -20,7 +20,7 @@ pub enum FileKind {
     Segment,
     /// A file that may become a segment.
     Spare,
-    /// HORIZON.
+    /// HORIZON, or LIVES.
     Horizon,
 }
 
@@ -32,7 +32,7 @@ impl FileKind {
     pub fn of(name: &str) -> Self {
         if name.starts_with(segment::SPARE) {
             Self::Spare
-        } else if name.starts_with(horizon::NAME) {
+        } else if name.starts_with(horizon::NAME) || name.starts_with(lives::NAME) {
             Self::Horizon
         } else {
             Self::Segment

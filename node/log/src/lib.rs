@@ -23,6 +23,7 @@
 //!   synced. The owner writes one when the log has been idle for 100 ms.
 //! - The file **HORIZON** records how far the log had been synced at the last start, rotation or marker,
 //!   and which segment is the oldest that must exist.
+//! - The file **LIVES** lists the last starts ([`Log::begin_life`]), by which others can tell an older copy of the whole log.
 //!
 //! # What a crash may take, and why nothing else can go in silence
 //!
@@ -71,6 +72,7 @@ mod error;
 mod horizon;
 mod id;
 mod ledger;
+mod lives;
 mod log;
 pub mod memory_dir;
 mod null_dir;

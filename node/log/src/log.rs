@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use stator_model::lives::{Life, LifeId, LogProgress};
 use stator_model::{LogIndex, PartitionId, ReplicaId, StartNumber, planted};
 
 use crate::batch::{self, BLOCK, Head, Kind, round_up};
@@ -13,6 +14,7 @@ use crate::error::Error;
 use crate::horizon::Horizon;
 use crate::id::{LogId, Position};
 use crate::ledger::Ledger;
+use crate::lives;
 use crate::record::{self, Record};
 use crate::recovery::{self, Resumable};
 use crate::replay::RecoveredGroup;
@@ -80,6 +82,9 @@ pub struct Log {
     ledger: Ledger,
     spares: Arc<Spares>,
     horizon: Horizon,
+    /// Where it ended when it was opened.
+    opened_at: u64,
+    progress: Option<Arc<LogProgress>>,
 }
 
 /// The segment that batches go to.
@@ -111,6 +116,16 @@ impl Log {
             Some(found) => Self::resume(dir, &options, found),
             None => Self::create(dir, &options),
         }
+    }
+
+    /// Records this start as a life with a random id, synced on return. What is returned follows the log from then on.
+    ///
+    /// # Errors
+    /// If the file cannot be read or written.
+    pub fn begin_life(&mut self, id: LifeId) -> Result<Arc<LogProgress>, Error> {
+        let life = Life { start: self.start, id, began_at: self.opened_at };
+        let lives = self.guarded(|log| lives::add(&*log.dir, life))?;
+        Ok(Arc::clone(self.progress.insert(Arc::new(LogProgress::new(lives, self.synced)))))
     }
 
     /// Which log this is.
@@ -221,6 +236,8 @@ impl Log {
         let log = Self {
             current: Current { base: 0, size, checkpoint: end, file },
             synced: end,
+            opened_at: 0,
+            progress: None,
             marked: false,
             poisoned: false,
             dir,
@@ -255,6 +272,8 @@ impl Log {
             id: found.id,
             end: found.end,
             synced: found.end,
+            opened_at: found.end,
+            progress: None,
             chain: found.chain,
             marked: false,
             poisoned: false,
@@ -361,6 +380,10 @@ impl Log {
         self.synced = self.end;
         self.current.size = self.current.size.max(self.end - self.current.base);
         self.marked = kind == Kind::Marker;
+        // A copy that lacks only a marker has forgotten nothing.
+        if let Some(progress) = self.progress.as_ref().filter(|_| !self.marked) {
+            progress.advance(self.synced);
+        }
         self.buffer.clear();
         self.buffer.shrink_to(KEPT_BUFFER);
         Ok(Position(position))

@@ -37,6 +37,7 @@ pub mod item;
 pub mod key;
 pub mod key_attributes;
 pub mod limits;
+pub mod lives;
 pub mod number;
 pub mod object_store;
 pub mod overrides;

@@ -204,6 +204,12 @@ defects! {
     BaseWithoutLog,
     /// Records that the archive lacks are deleted without a note of the gap.
     GapNotNoted,
+    /// A node replaces a claim that its disk has not passed.
+    LaterClaimReplaced,
+    /// A claim counts for a minute, whatever is uploaded meanwhile.
+    ClaimedOnceAMinute,
+    /// A process writes to the archive without asking other nodes about their claims.
+    OnlyOwnClaimCompared,
     /// Records are shortened to what a stream shows before the archive has them.
     ShownUnarchived,
     /// A pack that came after its hour was rolled up is deleted with the others.

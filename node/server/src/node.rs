@@ -42,7 +42,8 @@ use stator_coordinator::{
     Shared, TransactionSettings, TransferSettings, leader_of,
 };
 use stator_model::insights::InsightsMode;
-use stator_model::{NodeId, PartitionId, ReplicaId, STREAM_KEPT_MILLIS, StartNumber};
+use stator_model::lives::LogProgress;
+use stator_model::{NodeId, PartitionId, ReplicaId, STREAM_KEPT_MILLIS};
 use stator_operation::transfer::SHORTEST_PERIOD;
 use stator_operation::{ServiceInfo, TableReference};
 use stator_replica::{Event, Forming, STALENESS, StartError};
@@ -150,7 +151,7 @@ impl Options {
 /// A running storage node.
 pub struct Node {
     id: NodeId,
-    start: StartNumber,
+    log_progress: Arc<LogProgress>,
     executor: Executor,
     events: Sender<Event>,
     picture: Arc<Picture>,
@@ -271,7 +272,7 @@ impl Node {
         let forming = Forming { cluster: identity.cluster, node: identity.node, replica: REPLICA };
         let (_incoming, held) = Incoming::new();
         let peers = Outgoing::new(None, metrics.replica.clone());
-        let id = (identity.node, disk.recovered.start);
+        let id = (identity.node, Arc::clone(&disk.progress));
         let parts = disk.start(forming, (Vec::new(), None), (peers, held), Default::default())?;
         let path = dir.as_ref().map(DataDir::path);
         let (node, threads) = Self::run(id, (parts, executor), path, options.service, &metrics)?;
@@ -283,7 +284,7 @@ impl Node {
 
     /// Starts the threads. A node of several adds the nodes that it can ask to what this returns.
     fn run(
-        (id, start): (NodeId, StartNumber),
+        (id, log_progress): (NodeId, Arc<LogProgress>),
         (parts, executor): (Parts, &Executor),
         path: Option<PathBuf>,
         service: ServiceInfo,
@@ -322,7 +323,7 @@ impl Node {
         executor.poller().spawn(watch_disk(Arc::downgrade(workload)));
         let node = Self {
             id,
-            start,
+            log_progress,
             executor: executor.clone(),
             own_store: OnceLock::new(),
             scratch,
@@ -372,6 +373,11 @@ impl Node {
     /// What `look` finds in the catalog as it is now.
     pub(crate) fn look<T>(&self, look: impl FnOnce(&Catalog) -> T) -> T {
         look(&self.picture.load().catalog)
+    }
+
+    /// Whether it has begun to serve clients.
+    fn has_served(&self) -> bool {
+        self.own_store.get().is_some()
     }
 
     fn is_reached(&self, node: NodeId) -> bool {

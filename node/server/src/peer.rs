@@ -15,7 +15,7 @@
 //! crash.
 //!
 //! To be read in this order: `options`, `lane` and `inbound` (what the rest of the node sees), `targets` (which addresses are dialled), `dial`
-//! and `accept` (the two ends of a stream), `beats`, `stream`, `tls`, `hello` and `frame` (what a stream carries), `registry`, `queue` and `troubles`
+//! and `accept` (the two ends of a stream), `beats`, `stream`, `tls`, `hello` and `frame` (what a stream carries), `registry`, `witness`, `queue` and `troubles`
 //! (what is kept of other nodes).
 
 mod accept;
@@ -32,6 +32,7 @@ mod stream;
 mod targets;
 pub(crate) mod tls;
 mod troubles;
+mod witness;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -92,8 +93,6 @@ struct Shared {
     troubles: Troubles,
     intakes: PerLane<Intake>,
     events: mpsc::Sender<PeerEvent>,
-    /// Drawn for this process.
-    process: [u8; 16],
     known: watch::Sender<Vec<KnownNode>>,
     address: SocketAddr,
 }
@@ -101,9 +100,9 @@ struct Shared {
 impl Shared {
     /// What this node says first on a stream.
     fn hello(&self, lane: Lane) -> hello::Hello {
-        let Identity { cluster, node, name, start, features } = self.identity.clone();
-        let (process, draw) = (self.process, random::secret());
-        hello::Hello { cluster, node, name, start, features, lane, process, draw }
+        let Identity { cluster, node, name, log, features } = self.identity.clone();
+        let (lives, draw) = (log.lives().clone(), random::secret());
+        hello::Hello { cluster, node, name, features, lane, lives, takes_marks: true, draw }
     }
 
     /// The node that is known to be at this address. It may have moved: the list may be older than its last start.
@@ -148,7 +147,6 @@ impl Peers {
             troubles: Troubles::default(),
             intakes,
             events,
-            process: random::secret(),
             known: watch::channel(Vec::new()).0,
             address,
             limits,

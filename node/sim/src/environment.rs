@@ -16,9 +16,10 @@ use futures_util::future::select;
 use stator_archive::{Bucket, BucketError, Scratch};
 use stator_catalog::balance::Disk;
 use stator_coordinator::{Calls, Environment, Lost, Observation, Rpc, Settings, Shared, within};
+use stator_log::Log;
+use stator_model::lives::LogProgress;
 use stator_model::{
-    DEFAULT_STORE, NodeId, ObjectStore, PartitionId, RemoteCluster, StartNumber, TableId,
-    Timestamp, UnixMillis,
+    DEFAULT_STORE, NodeId, ObjectStore, PartitionId, RemoteCluster, TableId, Timestamp, UnixMillis,
 };
 use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
@@ -110,7 +111,7 @@ pub struct Surroundings {
 }
 
 struct Inner {
-    start: StartNumber,
+    log_progress: Option<Arc<LogProgress>>,
     now: Now,
     picture: Arc<Published>,
     /// Counts pictures.
@@ -134,7 +135,7 @@ impl Surroundings {
     ) -> Arc<Self> {
         let calls = Calls::new(random.clone().bits());
         let inner = Inner {
-            start: StartNumber(0),
+            log_progress: None,
             now,
             picture: Arc::default(),
             version: 0,
@@ -169,9 +170,15 @@ impl Surroundings {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The log has counted this start.
-    pub fn set_start(&self, start: StartNumber) {
-        self.lock().start = start;
+    /// Has the log record the life of this process.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn begin_life(&self, log: &mut Log) -> Result<(), stator_log::Error> {
+        let id = self.lock().random.clone().secret();
+        let progress = log.begin_life(id)?;
+        self.lock().log_progress = Some(progress);
+        Ok(())
     }
 
     /// The node says this of the archive.
@@ -240,8 +247,8 @@ impl Environment for Surroundings {
         self.id
     }
 
-    fn start(&self) -> StartNumber {
-        self.lock().start
+    fn log_progress(&self) -> Arc<LogProgress> {
+        self.lock().log_progress.clone().expect("a process opens its log first")
     }
 
     fn service(&self) -> &ServiceInfo {

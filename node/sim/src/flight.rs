@@ -232,6 +232,7 @@ impl Pace {
             | Listed::Trigger(..)
             | Listed::Upload(_)
             | Listed::Housekeeping
+            | Listed::Claims
             | Listed::DataKeys
             | Listed::Inventory
             | Listed::MergePacks

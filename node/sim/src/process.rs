@@ -248,11 +248,11 @@ impl Process {
         disk.enter(Phase::Open);
         let (segment_bytes, first_segment_bytes) = segments;
         let options = Options { segment_bytes, first_segment_bytes, expect, new_id };
-        let (log, recovered) =
+        let (mut log, recovered) =
             Log::open(disk.clone(), options).map_err(|error| failed("open the log", &error))?;
         watch.recovered(&recovered)?;
         let (id, began) = (recovered.id, recovered.start);
-        around.set_start(began);
+        around.begin_life(&mut log).map_err(|error| failed("record its life", &error))?;
         let has_peers = !nodes.is_empty() || joined.is_some();
         let log_is_long = log.kept_segments() > LONG_LOG && !has_peers;
         let start = Start {

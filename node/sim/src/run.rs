@@ -67,6 +67,7 @@ fn traced(plan: &Plan, trace: Trace) -> Result<(Summary, Vec<String>), Box<Failu
         None if plan.ailing.is_some() => "ailing_clusters",
         None if plan.busy.is_some() && plan.nodes > 1 => "busy_clusters",
         None if plan.busy.is_some() => "busy_nodes",
+        None if plan.archive.is_some_and(|it| it.puts_disks_back) => "past_clusters",
         None if plan.archive.is_some_and(|it| it.days.is_some()) => "day_after_day",
         None if plan.archive.is_some() && plan.nodes > 1 => "archives_of_clusters",
         None if plan.archive.is_some() => "archives_of_a_node",

@@ -19,6 +19,7 @@ mod limping;
 mod lists;
 mod messages;
 mod own;
+mod put_back;
 mod region;
 mod rest;
 mod short;
@@ -104,6 +105,8 @@ pub struct World<'a> {
     trouble_at: u64,
     /// Nothing goes wrong any more, and clients ask for nothing new.
     is_calm: bool,
+    /// Its disks were put back, so nothing is uploaded any more.
+    is_past: bool,
     /// All nodes know the same.
     at_rest: bool,
     /// A node did not get to the end of what it has to do by itself.
@@ -177,6 +180,7 @@ impl<'a> World<'a> {
             limp: None,
             trouble_at: 0,
             is_calm: false,
+            is_past: false,
             at_rest: false,
             has_more: false,
             last_error: None,
@@ -190,6 +194,9 @@ impl<'a> World<'a> {
     /// # Errors
     /// The first violation.
     pub fn run(mut self) -> Result<Summary, Violation> {
+        if self.plan.archive.is_some_and(|it| it.puts_disks_back) {
+            return self.put_disks_back().map(|()| self.summary);
+        }
         if self.plan.formed {
             self.form()?;
         }

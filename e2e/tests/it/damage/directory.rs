@@ -16,6 +16,7 @@ pub(crate) enum Kind {
     LastSegment,
     Spare,
     Horizon,
+    Lives,
     StoreFormat,
     StoreVersion,
     StoreLock,
@@ -41,7 +42,7 @@ pub(crate) enum Kind {
 
 impl Kind {
     /// Those that a specimen must have.
-    pub(crate) const ALL: [Self; 18] = [
+    pub(crate) const ALL: [Self; 19] = [
         Self::Lock,
         Self::Identity,
         Self::Forming,
@@ -49,6 +50,7 @@ impl Kind {
         Self::LastSegment,
         Self::Spare,
         Self::Horizon,
+        Self::Lives,
         Self::StoreFormat,
         Self::StoreVersion,
         Self::StoreLock,
@@ -82,6 +84,7 @@ pub(crate) fn kind(directory: &Path, path: &str, files: &[String]) -> Kind {
         ["STANDING"] => Kind::Standing,
         ["keys", _] => Kind::DataKey,
         ["log", "HORIZON"] => Kind::Horizon,
+        ["log", "LIVES"] => Kind::Lives,
         ["log", name] if name.starts_with("spare-") => Kind::Spare,
         ["log", name] if name.ends_with(".log") && last(".log") => Kind::LastSegment,
         ["log", name] if name.ends_with(".log") => Kind::FullSegment,

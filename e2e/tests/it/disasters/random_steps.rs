@@ -15,6 +15,7 @@ use stator_e2e::wait::eventually;
 use stator_e2e::writers::{PK, SK};
 use tempfile::TempDir;
 
+use super::snapshots::{Snapshot, until_past_state};
 use super::{CONFIGURATION, LIMIT, back_up, id, put_store, run, until_uploaded};
 use crate::backups::{Rounds, enable_recovery, files, read, write};
 use crate::released::admin::ask;
@@ -30,9 +31,10 @@ enum Step {
     RotateKeys,
     Restart,
     LetADayPass,
+    PutDisksBack,
 }
 
-const STEPS: [Step; 9] = [
+const STEPS: [Step; 10] = [
     Step::BackUp,
     Step::Rehearse,
     Step::LoseAllDisks,
@@ -42,6 +44,7 @@ const STEPS: [Step; 9] = [
     Step::RotateKeys,
     Step::Restart,
     Step::LetADayPass,
+    Step::PutDisksBack,
 ];
 
 /// A backup, by the id of its cluster and its own.
@@ -111,6 +114,14 @@ impl World {
         self.back_up().await;
     }
 
+    /// Goes on with a new cluster of another id.
+    async fn begin_anew(&mut self) {
+        self.cluster.kill_all().await;
+        self.id = id(self.number());
+        self.cluster = Cluster::start_as(&self.id, 1, CONFIGURATION).await;
+        self.begin().await;
+    }
+
     async fn back_up(&mut self) {
         let (from, round) = (self.random.below(10), self.number());
         let client = self.cluster.retrying_client();
@@ -137,11 +148,16 @@ impl World {
                     assert!(expected.is_none_or(|it| *it == restored), "{restored:?} {said:?}");
                 }
             }
-            Step::LoseAllDisks => {
+            Step::LoseAllDisks => self.begin_anew().await,
+            Step::PutDisksBack => {
+                let snapshot = Snapshot::take(&mut self.cluster).await;
+                self.back_up().await;
                 self.cluster.kill_all().await;
-                self.id = id(self.number());
-                self.cluster = Cluster::start_as(&self.id, 1, CONFIGURATION).await;
-                self.begin().await;
+                snapshot.put_back(&self.cluster, 0);
+                self.age_objects();
+                self.cluster.start_all_again().await;
+                until_past_state(&self.cluster).await;
+                self.begin_anew().await;
             }
             Step::ReuseTheId => self.reuse_the_id().await,
             Step::RemoveAnObject => {

@@ -1,7 +1,7 @@
 //! Objects that are damaged or missing are named, and never give wrong items.
 
 use stator_archive::{Bucket, Error, Promises};
-use stator_model::{KeyRange, NodeId, StartNumber, Timestamp, Until};
+use stator_model::{KeyRange, Timestamp, Until};
 
 use crate::table::{Items, Table, done, open, seeds};
 
@@ -101,22 +101,4 @@ fn the_end_is_not_taken_for_the_end_if_the_last_pack_is_damaged() {
     table.replace(&last, "something else".into());
     let text = table.restored(&KeyRange::ALL, Until::End).unwrap_err().to_string();
     assert!(text.contains(&last) && text.contains("can be restored from"), "{text}");
-}
-
-#[test]
-fn two_nodes_with_copies_of_one_disk_both_stop() {
-    let table = Table::new(1, &[]);
-    let claim = |start, process: &[u8]| {
-        done(table.archive.claim(NodeId::new(1), StartNumber(start), process))
-    };
-    assert_eq!(
-        [claim(3, b"first"), claim(3, b"first"), claim(4, b"restarted")],
-        [Ok(()), Ok(()), Ok(())]
-    );
-    assert_eq!(claim(5, b"the copy"), Ok(()));
-    let name = table.objects("/nodes/").remove(0);
-    assert_eq!(claim(4, b"restarted"), Err(Error::Taken(name.clone())));
-    assert_eq!(claim(5, b"the copy"), Err(Error::Taken(name.clone())));
-    done(table.bucket.delete(&name)).unwrap();
-    assert_eq!(claim(4, b"restarted"), Ok(()));
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -18,8 +19,8 @@ use crate::figure::{Basis, Figure, Goal, Row};
 pub const FIGURE: Figure = Figure {
     name: "archive-bill",
     how: "Three processes on both cores archive to a folder, with the default limits. Each table gets one small write in 5 s, \
-          and then none. PUTs are the new files, merges included, and one for each table and hour for the roll-up. The lag is \
-          the greatest that the admin API shows, asked every 2 s. CPU time is that of one idle node, before and after recovery \
+          and then none. PUTs are the new files, merges included, each change of the claim of a node, and one for each table and hour \
+          for the roll-up. The lag is the greatest that the admin API shows, asked every 2 s. CPU time is that of one idle node, before and after recovery \
           is enabled.",
     run,
 };
@@ -105,10 +106,30 @@ fn greatest_lag(admin: &mut Admin) -> Result<Option<Duration>> {
 
 fn puts_a_minute<T>(folder: &Path, work: impl FnOnce() -> Result<T>) -> Result<(f64, T)> {
     let (before, begin) = (files(folder), clock::now());
-    let outcome = work()?;
+    let is_done = AtomicBool::new(false);
+    let (outcome, claims) = std::thread::scope(|scope| {
+        let claims = scope.spawn(|| count_claims(&before, &is_done));
+        let outcome = work();
+        is_done.store(true, Ordering::Relaxed);
+        (outcome, claims.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+    });
     let minutes = (clock::now() - begin).as_secs_f64() / 60.0;
-    let new = files(folder).difference(&before).count();
-    Ok((new as f64 / minutes + f64::from(TABLES) / 60.0, outcome))
+    let new = files(folder).difference(&before).count() + claims;
+    Ok((new as f64 / minutes + f64::from(TABLES) / 60.0, outcome?))
+}
+
+/// How often those of these files are replaced that are claims. A claim keeps its name.
+fn count_claims(files: &BTreeSet<PathBuf>, is_done: &AtomicBool) -> usize {
+    let claims: Vec<_> =
+        files.iter().filter(|it| it.parent().is_some_and(|it| it.ends_with("nodes"))).collect();
+    let mut versions = BTreeSet::new();
+    while !is_done.load(Ordering::Relaxed) {
+        versions.extend(
+            claims.iter().filter_map(|it| Some((*it, it.metadata().ok()?.modified().ok()?))),
+        );
+        clock::wait_until(clock::now() + Duration::from_millis(10));
+    }
+    versions.len().saturating_sub(claims.len())
 }
 
 fn files(folder: &Path) -> BTreeSet<PathBuf> {

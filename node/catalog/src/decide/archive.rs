@@ -17,11 +17,13 @@ use stator_model::{
 };
 
 use super::in_use;
+use crate::archive::LATER_CLAIMS;
 use crate::archive::{BACKUPS, OBJECT_STORES};
 use crate::{
     ArchiveCommand, ArchiveRefusal, Catalog, Change, Claim, Decision, FeatureLevel, NewBackup,
     Outcome, Refusal,
 };
+use crate::{LaterClaim, Meta};
 
 #[cfg(test)]
 mod tests;
@@ -42,6 +44,7 @@ impl Catalog {
             ArchiveCommand::PutStore(store) | ArchiveCommand::MoveStore(store) => {
                 self.put_store(store)
             }
+            ArchiveCommand::NoteLaterClaim(claim) => self.note_later_claim(*claim),
             ArchiveCommand::DeleteStore(name) => self.delete_store(name),
             ArchiveCommand::SetRecovery { table, days } => self.set_recovery(table, *days, now),
             ArchiveCommand::CreateBackup(new) => self.create_backup(new, now),
@@ -58,6 +61,22 @@ impl Catalog {
             ArchiveCommand::RestoreProblem(table, problem) => self.restore_problem(*table, problem),
             ArchiveCommand::CancelLoad(name) => self.cancel_load(name, now),
         }
+    }
+
+    /// The claims that were found to be of a later state of this cluster, the oldest finding first.
+    pub fn later_claims(&self) -> &[LaterClaim] {
+        self.meta().map_or(&[], |meta| &meta.later_claims)
+    }
+
+    fn note_later_claim(&self, claim: LaterClaim) -> Result<Decision, Refusal> {
+        self.check_level(true, FeatureLevel::LOG_MARKS)?;
+        let mut meta = Meta::clone(self.meta().ok_or(Refusal::NotFormed)?);
+        if meta.later_claims.contains(&claim) {
+            return Ok(set(Vec::new()));
+        }
+        meta.later_claims.drain(..meta.later_claims.len().saturating_sub(LATER_CLAIMS - 1));
+        meta.later_claims.push(claim);
+        Ok(set(vec![Change::PutMeta(Arc::new(meta))]))
     }
 
     fn put_store(&self, store: &Arc<ObjectStore>) -> Result<Decision, Refusal> {

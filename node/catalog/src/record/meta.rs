@@ -4,7 +4,7 @@ use bytes::Bytes;
 use stator_model::{NodeId, PartitionId, ReplicaId, TableId, ThroughputMode};
 
 use super::{array, open, parse, seal};
-use crate::{Error, FeatureLevel, FeatureRange, Meta, RecordKind};
+use crate::{Error, FeatureLevel, FeatureRange, LaterClaim, Meta, RecordKind};
 
 const KIND: RecordKind = RecordKind::Meta;
 
@@ -63,6 +63,18 @@ mod v2 {
         /// Likewise. Ids of 16 bytes.
         #[prost(bytes = "bytes", repeated, tag = "10")]
         pub(super) unchecked_tables: Vec<Bytes>,
+        /// Likewise.
+        #[prost(message, repeated, tag = "11")]
+        pub(super) later_claims: Vec<LaterClaim>,
+    }
+
+    #[derive(Clone, PartialEq, prost::Message)]
+    pub(super) struct LaterClaim {
+        #[prost(uint64, tag = "1")]
+        pub(super) node: u64,
+        /// 16 bytes.
+        #[prost(bytes = "bytes", tag = "2")]
+        pub(super) life: Bytes,
     }
 }
 
@@ -83,6 +95,7 @@ impl From<v1::Meta> for v2::Meta {
             throughput: 0,
             is_balance_paused: false,
             unchecked_tables: Vec::new(),
+            later_claims: Vec::new(),
         }
     }
 }
@@ -106,7 +119,12 @@ pub(crate) fn encode(meta: &Meta) -> Bytes {
         ThroughputMode::Enforce => 1,
         ThroughputMode::Strict => 2,
     };
+    let claim = |claim: &LaterClaim| v2::LaterClaim {
+        node: claim.node.get(),
+        life: Bytes::copy_from_slice(&claim.life),
+    };
     let message = v2::Meta {
+        later_claims: meta.later_claims.iter().map(claim).collect(),
         format,
         cluster,
         node,
@@ -160,7 +178,12 @@ impl TryFrom<v2::Meta> for Meta {
             return Err(Error::UnknownLevel { level });
         }
         let table = |id: &Bytes| array(KIND, "unchecked table", id).map(TableId::from_bytes);
+        let claim = |claim: &v2::LaterClaim| {
+            let life = array(KIND, "later claim", &claim.life)?;
+            Ok(LaterClaim { node: NodeId::new(claim.node), life })
+        };
         Ok(Self {
+            later_claims: message.later_claims.iter().map(claim).collect::<Result<_, Error>>()?,
             unchecked_tables: message
                 .unchecked_tables
                 .iter()
@@ -188,7 +211,7 @@ mod tests {
     use stator_model::{NodeId, PartitionId, ReplicaId};
 
     use super::{TableId, ThroughputMode, decode, encode};
-    use crate::{Error, FeatureLevel, Meta, RecordKind};
+    use crate::{Error, FeatureLevel, LaterClaim, Meta, RecordKind};
 
     #[test]
     fn the_bytes_are_golden() {
@@ -202,6 +225,7 @@ mod tests {
             throughput: ThroughputMode::Ignore,
             is_balance_paused: false,
             unchecked_tables: Vec::new(),
+            later_claims: Vec::new(),
         };
         let strict = Meta {
             level: FeatureLevel::THROUGHPUT,
@@ -220,6 +244,10 @@ mod tests {
         };
         assert!(encode(&unchecked).ends_with(b"\x30\x0f\x38\x02\x52\x10fedcba9876543210"));
         assert_eq!(decode(&encode(&unchecked)), Ok(unchecked));
+        let later_claims = vec![LaterClaim { node: NodeId::new(3), life: *b"fedcba9876543210" }];
+        let past = Meta { level: FeatureLevel::LOG_MARKS, later_claims, ..meta.clone() };
+        assert!(encode(&past).ends_with(b"\x38\x02\x5a\x14\x08\x03\x12\x10fedcba9876543210"));
+        assert_eq!(decode(&encode(&past)), Ok(past));
         let golden = b"\x01\x08\x01\x12\x100123456789abcdef\x18\x07\x20\x01\x28\xac\x02";
         assert_eq!(encode(&meta), golden.as_slice());
         assert_eq!(decode(golden), Ok(meta.clone()));

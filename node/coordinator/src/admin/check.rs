@@ -34,6 +34,12 @@ pub async fn step(
         }
         let mut promised = here.view(|picture| promised_tables(&picture.catalog, name));
         promised.retain(|table| table.cluster == cluster);
+        if step.after.is_none()
+            && !promised.is_empty()
+            && let Some(past) = store.past_state(here).await
+        {
+            return Err(past);
+        }
         let Some((table, after)) = next_table(&store, (cluster, &promised), step).await? else {
             return Ok(Checked::default());
         };

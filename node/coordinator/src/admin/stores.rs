@@ -79,8 +79,10 @@ pub(super) async fn put(
     let moves = old.is_some_and(|old| !old.is_in_place_of(&new));
     if moves {
         let refused = |why: Unmoved| match why {
-            Unmoved::Lacks { .. } => Failure::new(Reason::Conflict, why.to_string()),
-            Unmoved::Store(_) | Unmoved::Archive(_) => failing(why),
+            Unmoved::Lacks { .. } | Unmoved::SameName => {
+                Failure::new(Reason::Conflict, why.to_string())
+            }
+            Unmoved::Store(_) | Unmoved::Archive(_) | Unmoved::Taken(_) => failing(why),
         };
         in_time(here, async { archive::check_move(here, &new).await.map_err(refused) }).await?;
     }

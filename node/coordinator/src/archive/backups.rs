@@ -165,6 +165,9 @@ async fn finish(here: &impl Environment, backup: &Backup, at: Timestamp) -> Resu
     let ask = Ask::about(&backup.table).wanting(at);
     let status = ask_until(here, &ask, here.now() + PATIENCE, |it| it.has(at)).await;
     let Some(all) = status.all.filter(|_| status.has(at)) else {
+        if let Some(past) = source.past_state(here).await {
+            return advance(here, backup.id, BackupState::Failed(past.to_string()), None).await;
+        }
         return Err(status.problem.map_or(Delay::Busy, Delay::Failing));
     };
     let table = ArchivedTable::of(source.archive.cluster(), &backup.table);

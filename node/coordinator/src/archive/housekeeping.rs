@@ -10,7 +10,7 @@ use stator_model::{
     Backup, BackupKind, BackupState, DEFAULT_STORE, ObjectStore, PartitionId, TableId, UnixMillis,
 };
 
-use super::{Store, housekeeping_failed, losses, store, stores};
+use super::{Store, claims, housekeeping_failed, losses, store, stores};
 use crate::base::catalog::{catch_up, propose};
 use crate::base::{agreed, leads};
 use crate::{DEADLINE, Environment, Task};
@@ -80,11 +80,7 @@ pub async fn keep_house(here: &impl Environment) -> bool {
 async fn keep_store(here: &impl Environment, store: &Store) -> Result<(), Error> {
     let (archive, cluster) = (&store.archive, store.archive.cluster());
     let (names, records) = (archive.table_names(cluster).await?, archive.backups(cluster).await?);
-    let is_used = here.view(|picture| {
-        let (catalog, name) = (&picture.catalog, &store.declared.name);
-        name == DEFAULT_STORE && catalog.tables().any(|it| it.archiving.is_some())
-            || catalog.backups().any(|it| it.store == *name)
-    });
+    let is_used = here.view(|picture| claims::is_used(&picture.catalog, &store.declared.name));
     // A store may be declared only to restore from it.
     if !is_used && (names.is_empty() && records.is_empty() || store.is_foreign(here).await?) {
         return Ok(());

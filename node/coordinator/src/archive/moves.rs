@@ -7,7 +7,7 @@ use stator_model::{DEFAULT_STORE, ObjectStore};
 
 use super::promises::available;
 use super::status::{Ask, ask_all};
-use super::{Store, StoreError};
+use super::{Store, StoreError, store};
 use crate::Environment;
 
 /// Why a store must stay where it is.
@@ -18,6 +18,10 @@ pub(crate) enum Unmoved {
          folder {cluster}/ there first. To begin with an empty store, delete the backups and disable recovery"
     )]
     Lacks { store: String, by: String, what: String, cluster: String },
+    #[error("the new place cannot be used either: {0}")]
+    Taken(Error),
+    #[error("a new archive needs another prefix, or a folder with another name")]
+    SameName,
     #[error(transparent)]
     Store(#[from] StoreError),
     #[error("the new place of a store that is in use must be read first, but {0}")]
@@ -39,9 +43,18 @@ pub(crate) async fn check_move(
         None => user(here, &new.name).await.map(|name| format!("table {name:?}")),
     };
     let Some((by, cluster)) = by.zip(cluster) else { return Ok(()) };
-    let store = Store::open(here, Arc::clone(new), cluster)?;
+    let (old, store) = (store(here, &new.name), Store::open(here, Arc::clone(new), cluster)?);
+    // The old place is of no use to a past state, which begins a new archive.
+    if let Ok(old) = old
+        && old.past_state(here).await.is_some()
+    {
+        store.ownership(here).await.map_err(Unmoved::Taken)?;
+        return if old.place() == store.place() { Err(Unmoved::SameName) } else { Ok(()) };
+    }
     let what = match store.ownership(here).await {
-        Ok(Ownership::Empty) | Err(Error::Foreign(_)) => Some("the archive of this cluster".into()),
+        Ok(Ownership::Empty) | Err(Error::Foreign(_) | Error::PastState(_)) => {
+            Some("the archive of this cluster".into())
+        }
         Ok(Ownership::Marked | Ownership::Evident) => {
             let records = store.archive.backups(cluster).await?;
             let missing = backups.iter().find(|id| records.binary_search(id).is_err());

@@ -171,11 +171,11 @@ async fn round(
     {
         return Ok(due);
     }
-    store.claim(here).await?;
     let archived = ArchivedTable::of(store.archive.cluster(), table);
     // IMPORTANT: before anything else of the table. A cluster that has lost its catalog finds the table by it.
     if described.as_ref().is_none_or(|it| !it.is_current(here, upload, led, store)) {
         let now = Described::new(here, upload, led, store);
+        store.claim(here).await?;
         store
             .archive
             .put_about(&archived, table.version, encode_about(table, size(here, table).await))
@@ -186,7 +186,7 @@ async fn round(
     let is_wanted = notes.iter().any(|(_, (before, ..))| before.until < wanted);
     let unstored = match () {
         () if planted!(NotedBeforeUpload) => Some(filling.pack),
-        () if is_wanted => store.archive.put_pack(&archived, filling.pack).await.map(|()| None)?,
+        () if is_wanted => store.put_pack(here, &archived, filling.pack).await.map(|()| None)?,
         () => sharing::put(here, store, &archived, filling.pack).await.map(|()| None)?,
     };
     let mut noted = Vec::new();
@@ -195,7 +195,7 @@ async fn round(
     }
     here.all(noted).await;
     if let Some(pack) = unstored {
-        store.archive.put_pack(&archived, pack).await?;
+        store.put_pack(here, &archived, pack).await?;
     }
     upload.state().oldest = filling.oldest.filter(|_| is_full);
     Ok(due)

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use prost::Message;
 use stator_model::NodeId;
 
-use super::{load, probe, status};
+use super::{claims, load, probe, status};
 use crate::{Environment, Rpc};
 
 /// How long another node may take to answer.
@@ -48,6 +48,11 @@ pub async fn answer(here: &impl Environment, bytes: &[u8]) -> Bytes {
         seal(probe::Sees::KIND, &probe::answer(here, &ask).await)
     } else if let Some(ask) = open(load::Indexed::KIND, bytes) {
         seal(load::Indexed::KIND, &load::answer(here, &ask))
+    } else if let Some(ask) = open(claims::Compare::KIND, bytes) {
+        seal(claims::Compare::KIND, &claims::compare(here, &ask))
+    } else if let Some(ask) = open(claims::Note::KIND, bytes) {
+        claims::note(here, &ask).await;
+        seal(claims::Note::KIND, &())
     } else {
         Bytes::new()
     }

@@ -59,12 +59,14 @@ pub(super) async fn put(
     pack: Pack,
 ) -> Result<(), Error> {
     if !here.view(is_enabled) || !store.archive.should_share(&pack) {
-        return store.archive.put_pack(table, pack).await;
+        return store.put_pack(here, table, pack).await;
     }
     let batch = store.add_to_batch(table.id, pack, here.now());
     let put = || async {
         here.sleep(batch.closes.saturating_sub(here.now())).await;
-        store.archive.put_shared(store.close_batch(&batch)).await
+        let shared = store.close_batch(&batch);
+        store.claim(here).await?;
+        store.archive.put_shared(shared).await
     };
     batch.stored.get_or_init(put).await.clone()
 }
@@ -93,6 +95,17 @@ pub(crate) async fn merge(here: &impl Environment) {
 }
 
 impl Store {
+    /// Stores a pack by itself.
+    pub(super) async fn put_pack(
+        &self,
+        here: &impl Environment,
+        table: &ArchivedTable,
+        pack: Pack,
+    ) -> Result<(), Error> {
+        self.claim(here).await?;
+        self.archive.put_pack(table, pack).await
+    }
+
     pub(super) async fn merge_shared(&self, here: &impl Environment) -> Result<(), Error> {
         let _turn = self.batches.merging.lock().await;
         self.claim(here).await?;

@@ -237,6 +237,9 @@ async fn point_in_time(
     let wanted = match at {
         Some(at) => Timestamp::before(at.min(now).whole_second()),
         None => {
+            if let Some(Some(past)) = within(here, PLAN_TIME, store.past_state(here)).await {
+                return Err(past.into());
+            }
             let status =
                 ask_until(here, &ask.clone().proven(), deadline, |it| it.all.is_some()).await;
             status.all.ok_or_else(unavailable)?.highest.max(Timestamp::before(now))

@@ -1,7 +1,7 @@
 //! What the tasks of one node know of each other's work for the archive. None of it outlives the process.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use stator_archive::Span;
 use stator_model::{TableId, Timestamp, UnixMillis};
@@ -17,8 +17,6 @@ const RESTORES: usize = 2;
 pub struct Archives {
     /// By their names. One is used only while the catalog declares it as it was opened.
     pub(super) stores: Mutex<BTreeMap<String, Arc<Store>>>,
-    /// Random bits by which an archive knows this process.
-    pub(super) process: OnceLock<[u8; 32]>,
     uploads: Mutex<BTreeMap<TableId, Weak<Upload>>>,
     /// One base is written at a time.
     pub(super) base: Semaphore,
@@ -27,14 +25,8 @@ pub struct Archives {
 
 impl Default for Archives {
     fn default() -> Self {
-        let (stores, process, uploads) = Default::default();
-        Self {
-            stores,
-            process,
-            uploads,
-            base: Semaphore::new(1),
-            restores: Semaphore::new(RESTORES),
-        }
+        let (stores, uploads) = Default::default();
+        Self { stores, uploads, base: Semaphore::new(1), restores: Semaphore::new(RESTORES) }
     }
 }
 

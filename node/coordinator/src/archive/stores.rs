@@ -2,21 +2,18 @@
 //! opened anew, so that new credentials and keys need no restart.
 
 use std::fmt;
-use std::sync::Arc;
-use std::time::Duration;
+use std::sync::{Arc, OnceLock};
 
-use stator_archive::{Archive, BucketError, Error, Forming, Ownership};
+use stator_archive::{Archive, BucketError};
 use stator_model::{ClusterId, DEFAULT_STORE, HashSecret, ObjectStore};
 use tokio::sync::Mutex;
 
+use super::claims::{CLAIM_EVERY, Claims};
 use super::housekeeping_failed;
 use super::sharing::Batches;
 use super::state::lock;
 use crate::archive::Archives;
 use crate::{Environment, Task};
-
-/// How often a node makes sure that no other writes under its ids.
-const CLAIM_EVERY: Duration = Duration::from_secs(60);
 
 /// An object store that is open.
 pub struct Store {
@@ -25,17 +22,10 @@ pub struct Store {
     /// What is in it.
     pub archive: Archive,
     /// Locked during a claim, so that the uploads of all tables make one.
-    claims: Mutex<Claims>,
+    pub(super) claims: Mutex<Claims>,
+    /// Set by the first claim of this process here.
+    pub(super) has_claimed: OnceLock<()>,
     pub(super) batches: Batches,
-}
-
-/// The last claims of this node in a store.
-#[derive(Default)]
-struct Claims {
-    /// When the last one began that succeeded.
-    made: Option<Duration>,
-    /// When the last one failed, and why.
-    failed: Option<(Duration, Error)>,
 }
 
 impl fmt::Debug for Store {
@@ -105,19 +95,6 @@ pub(crate) async fn keep_keys(here: &impl Environment) {
     }
 }
 
-/// This forming of the cluster, as the catalog here has it.
-fn forming(here: &impl Environment) -> Forming {
-    here.view(|picture| {
-        let catalog = &picture.catalog;
-        let tables = catalog.tables().chain(catalog.backups().map(|backup| &backup.table));
-        Forming {
-            founder: catalog.meta().map(|meta| meta.node).unwrap_or_default(),
-            nodes: catalog.nodes().map(|node| node.id).collect(),
-            tables: tables.map(|table| (table.name.clone(), table.id)).collect(),
-        }
-    })
-}
-
 impl Store {
     /// Sends no request.
     pub(crate) fn open(
@@ -130,57 +107,8 @@ impl Store {
         let keys = (declared.keys.0.clone(), here.secret());
         let archive =
             Archive::new(bucket, cluster, keys, (here.settings().archive.sizes, here.scratch()));
-        Ok(Self { declared, archive, claims: Mutex::default(), batches: Batches::default() })
-    }
-
-    /// Whether this forming of the cluster may write in its folder here. Writes nothing.
-    ///
-    /// # Errors
-    /// [`Error::Foreign`] if it must not.
-    pub(crate) async fn ownership(&self, here: &impl Environment) -> Result<Ownership, Error> {
-        self.archive.ownership(&forming(here)).await
-    }
-
-    /// Whether the folder with the id of this cluster is that of another forming.
-    ///
-    /// # Errors
-    /// If the store fails.
-    pub(crate) async fn is_foreign(&self, here: &impl Environment) -> Result<bool, Error> {
-        match self.ownership(here).await {
-            Err(Error::Foreign(_)) => Ok(true),
-            found => found.map(|_| false),
-        }
-    }
-
-    /// Makes sure that neither another forming of the cluster nor a copy of this node writes here, unless it did a moment ago.
-    ///
-    /// IMPORTANT: before anything is written or deleted.
-    pub(super) async fn claim(&self, here: &impl Environment) -> Result<(), Error> {
-        let asked = here.now();
-        let mut claims = self.claims.lock().await;
-        let now = here.now();
-        if claims.made.is_some_and(|at| now < at + CLAIM_EVERY) {
-            return Ok(());
-        }
-        // Else each caller in the queue would wait for a timeout of its own.
-        if let Some((_, error)) = claims.failed.as_ref().filter(|(at, _)| *at > asked) {
-            return Err(error.clone());
-        }
-        let outcome = self.claim_now(here, claims.made.is_none()).await;
-        match &outcome {
-            Ok(()) => claims.made = Some(now),
-            Err(error) => claims.failed = Some((here.now(), error.clone())),
-        }
-        outcome
-    }
-
-    async fn claim_now(&self, here: &impl Environment, is_first: bool) -> Result<(), Error> {
-        self.archive.own(&forming(here)).await?;
-        if is_first {
-            self.archive.put_name(&self.declared.name).await?;
-        }
-        let process = here.shared().state::<Archives>().process.get_or_init(|| here.secret());
-        self.archive.claim(here.id(), here.start(), process).await
+        let (claims, has_claimed, batches) = Default::default();
+        Ok(Self { declared, archive, claims, has_claimed, batches })
     }
 
     /// A number that is another one if the archive is elsewhere. A node's own folder moves with its data directory.

@@ -10,7 +10,8 @@ use bytes::Bytes;
 use futures_util::future::{Either, select};
 use stator_archive::{Bucket, BucketError, Scratch};
 use stator_catalog::balance::Disk;
-use stator_model::{NodeId, ObjectStore, PartitionId, RemoteCluster, StartNumber, UnixMillis};
+use stator_model::lives::LogProgress;
+use stator_model::{NodeId, ObjectStore, PartitionId, RemoteCluster, UnixMillis};
 use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
 use stator_replica::{Event, Published};
@@ -26,8 +27,8 @@ use crate::{Observation, Settings, Shared};
 pub trait Environment: Send + Sync + 'static {
     /// This node.
     fn id(&self) -> NodeId;
-    /// Which start of it this is.
-    fn start(&self) -> StartNumber;
+    /// Its lives, and how far its log is synced.
+    fn log_progress(&self) -> Arc<LogProgress>;
     /// What ARNs say.
     fn service(&self) -> &ServiceInfo;
     /// How the node is set.

@@ -34,6 +34,8 @@ pub enum Task {
     Backup(BackupId),
     /// Rolls up and checks the archive, and deletes what is not needed.
     Housekeeping,
+    /// Keeps the log mark of this node in the object stores that are in use.
+    Claims,
     /// Stores the data keys of this node again if a bucket loses them.
     DataKeys,
     /// Keeps the inventory of the cluster in its archive.
@@ -124,6 +126,7 @@ impl Task {
             | Self::TransactionRows
             | Self::SidecarWatches
             | Self::Housekeeping
+            | Self::Claims
             | Self::DataKeys
             | Self::Inventory
             | Self::MergePacks

@@ -106,7 +106,7 @@ impl From<Error> for Stop {
             | Error::Store(_)
             | Error::Newer { .. }
             | Error::NoKey(_)
-            | Error::Taken(_)
+            | Error::PastState(_)
             | Error::Foreign(_)
             | Error::Scratch(_) => Self::Problem(error.to_string()),
         }

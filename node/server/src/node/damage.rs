@@ -42,7 +42,11 @@ fn of_node(error: &super::Error) -> bool {
     }
     matches!(
         error,
-        super::Error::Directory(data_dir::Error::Damaged { .. } | data_dir::Error::Missing { .. })
+        super::Error::Directory(
+            data_dir::Error::Damaged { .. }
+                | data_dir::Error::Missing { .. }
+                | data_dir::Error::OlderCopy { .. }
+        )
     )
 }
 

@@ -5,6 +5,7 @@
 //! DIR/FORMING    the directory is being made: nothing in it was ever acknowledged
 //! DIR/IDENTITY   format, cluster id, node id, log id, and a checksum; written once, then renamed
 //! DIR/STANDING   where a node of several stands while they form their cluster; replaced, never changed
+//! DIR/OUTDATED   a peer has seen a later state of this node: no process starts here
 //! DIR/keys/      what encrypts log and store, if they are encrypted
 //! DIR/log/       the Raft log
 //! DIR/store/     the tablets
@@ -51,6 +52,8 @@ pub use standing::StandingFile;
 
 /// The folder in which `dev --tls` keeps its certificates. They are made before the directory is opened.
 pub const DEV_CERTIFICATES: &str = "tls";
+
+const OUTDATED: &str = "OUTDATED";
 
 /// A data directory, locked against other processes while this lives.
 #[derive(Debug)]
@@ -101,6 +104,15 @@ pub enum Error {
         path: PathBuf,
         /// What is wrong.
         what: &'static str,
+    },
+    /// A peer has seen a later state of this node.
+    #[error(
+        "{path} is an older copy of the disk of this node: another node has seen a later state of it. Only if all nodes are stopped \
+         and all their disks are put back, delete its file {OUTDATED}"
+    )]
+    OlderCopy {
+        /// The directory.
+        path: PathBuf,
     },
     /// Written by a later program.
     #[error(
@@ -173,6 +185,9 @@ impl DataDir {
         fs::create_dir_all(path).map_err(io_error("create", path))?;
         let lock = lock(path)?;
         modes::mend(path);
+        if path.join(OUTDATED).exists() {
+            return Err(Error::OlderCopy { path: path.to_path_buf() });
+        }
         let identity = identity_in(path)?;
         let dir = Self { path: path.to_path_buf(), identity, lock: Arc::new(lock) };
         if dir.identity.is_none() {
@@ -302,6 +317,12 @@ pub fn identity_in(path: &Path) -> Result<Option<Identity>, Error> {
         }
         Err(error) => Err(io_error("read", &path)(error)),
     }
+}
+
+/// Notes that the directory is an older copy, for the peer that knows may restart. Returns the error with which the process ends.
+pub(super) fn note_older_copy(path: &Path) -> Error {
+    let noted = write_synced(path, OUTDATED, b"");
+    noted.err().unwrap_or_else(|| Error::OlderCopy { path: path.to_path_buf() })
 }
 
 /// Replaces a file, or makes it: afterwards it is on disk, whole, under its name. There is one writer at a time,

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use stator_catalog::NewNode;
 use stator_log::{Log, NullDir, RealDir, Recovered};
+use stator_model::lives::LogProgress;
 use stator_model::{NodeId, ReplicaId};
 use stator_replica::{
     ChangeLimits, Core, Forming, GREETED_AT_ONCE, KEEP, LONGEST_ENTRY, REMEMBER, SLEEP_AFTER, Start,
@@ -30,6 +31,7 @@ use crate::{clock, random};
 pub(super) struct Disk {
     log: Log,
     pub(super) recovered: Recovered,
+    pub(super) progress: Arc<LogProgress>,
     engine: Arc<dyn Engine>,
     durability: Durability,
     /// `None`: nothing is encrypted.
@@ -129,7 +131,8 @@ impl Disk {
             let opened = Log::open(log_dir, log_options);
             (opened, engine.join().unwrap_or_else(|panic| resume_unwind(panic)))
         });
-        let ((log, mut recovered), engine) = (opened?, engine?);
+        let ((mut log, mut recovered), engine) = (opened?, engine?);
+        let progress = log.begin_life(random::secret())?;
         let cipher = encryption.as_ref().map(|it| it.recover(&mut recovered)).transpose()?;
         let persister = engine.persister();
         let cut = engine.cut().map(|(file, offset)| (file.to_path_buf(), offset));
@@ -141,18 +144,19 @@ impl Disk {
             None => engine,
         };
         let engine = Arc::new(CompressedEngine::new(engine, sizes));
-        Ok(Self { log, recovered, engine, durability, cipher, place, began })
+        Ok(Self { log, recovered, progress, engine, durability, cipher, place, began })
     }
 
     /// An empty one that leaves nothing behind.
     pub(super) fn in_memory(metrics: &NodeMetrics) -> Result<Self, Error> {
         let began = clock::running();
         let log_options = stator_log::Options::new(random::secret());
-        let (log, recovered) =
+        let (mut log, recovered) =
             Log::open(MeteredDir::new(NullDir, Arc::clone(&metrics.log)), log_options)?;
+        let progress = log.begin_life(random::secret())?;
         let engine: Arc<dyn Engine> = Arc::new(MemoryEngine::new());
         let durability = Durability::Memory(Arc::clone(&engine));
-        Ok(Self { log, recovered, engine, durability, cipher: None, place: None, began })
+        Ok(Self { log, recovered, progress, engine, durability, cipher: None, place: None, began })
     }
 
     /// What is there, for a caller that starts no replica.
@@ -169,7 +173,7 @@ impl Disk {
         (peers, held): (Outgoing, Held),
         (repair, changes): (Repair, ChangeLimits),
     ) -> Result<Parts, Error> {
-        let Self { log, recovered, engine, durability, cipher, place, began } = self;
+        let Self { log, recovered, engine, durability, cipher, place, began, .. } = self;
         let entries: usize = recovered.groups.iter().map(|group| group.entries.len()).sum();
         let (start, replicas) = (recovered.start.0, recovered.groups.len());
         // When replicas stand for election follows from the seed: no two nodes may have the same.

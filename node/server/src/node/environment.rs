@@ -10,7 +10,8 @@ use futures_util::future::join_all;
 use stator_archive::{Bucket, BucketError, Scratch};
 use stator_catalog::balance::Disk;
 use stator_coordinator::{Environment, Lost, Observation, Rpc, Settings, Shared};
-use stator_model::{NodeId, ObjectStore, PartitionId, RemoteCluster, StartNumber, UnixMillis};
+use stator_model::lives::LogProgress;
+use stator_model::{NodeId, ObjectStore, PartitionId, RemoteCluster, UnixMillis};
 use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
 use stator_replica::{Event, Published};
@@ -30,8 +31,8 @@ impl Environment for Node {
         self.id
     }
 
-    fn start(&self) -> StartNumber {
-        self.start
+    fn log_progress(&self) -> Arc<LogProgress> {
+        Arc::clone(&self.log_progress)
     }
 
     fn service(&self) -> &ServiceInfo {

@@ -10,6 +10,7 @@
 //! old when it is read, and is sent again.
 
 use std::net::{SocketAddr, TcpListener};
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock, Weak};
 use std::thread;
 use std::time::Duration;
@@ -137,7 +138,13 @@ impl Candidate {
             features,
         };
         let options = peer::Options {
-            identity: peer::Identity { cluster, node: identity.node, name, start, features },
+            identity: peer::Identity {
+                cluster,
+                node: identity.node,
+                name,
+                log: Arc::clone(&disk.progress),
+                features,
+            },
             listener,
             security: security(config),
             seeds: config.seeds.clone(),
@@ -158,6 +165,7 @@ impl Candidate {
             FormingHost {
                 here: identity.node,
                 standing: standing_file,
+                path: dir.as_ref().map(DataDir::path),
                 others: Arc::clone(&others),
                 node: Arc::clone(&node),
             },
@@ -230,6 +238,7 @@ impl Candidate {
         let (incoming, held) = Incoming::new();
         let peers = self.others.peers().clone();
         let outgoing = Outgoing::new(Some(peers.clone()), self.metrics.replica.clone());
+        let progress = Arc::clone(&self.disk.progress);
         let parts = self.disk.start(
             forming,
             (nodes, joined),
@@ -239,7 +248,7 @@ impl Candidate {
         let encryption = parts.cipher.as_ref().map(|cipher| Arc::clone(&cipher.encryption));
         let (id, path) = (self.identity.node, self.dir.as_ref().map(DataDir::path));
         let (node, threads) =
-            Node::run((id, start), (parts, &self.executor), path, self.service, &self.metrics)?;
+            Node::run((id, progress), (parts, &self.executor), path, self.service, &self.metrics)?;
         let settings = Settings {
             staleness: self.staleness,
             vector_bytes: self.vector_bytes,
@@ -303,6 +312,8 @@ struct FormingHost {
     here: NodeId,
     /// `None`: it is forgotten with everything else.
     standing: Option<StandingFile>,
+    /// The data directory, if there is one.
+    path: Option<PathBuf>,
     others: Arc<Others>,
     node: Arc<OnceLock<Weak<Node>>>,
 }
@@ -334,6 +345,14 @@ impl Host for FormingHost {
     fn declared_lost(&self) {
         // IMPORTANT: at once. With others of its kind it could lead groups that went on without them.
         fail_stop(NOT_LET_GO_ON, &NodeRefusal::Lost { node: self.here });
+    }
+
+    fn older_copy(&self) {
+        // What is in doubt then is the copy that took its place for a while. The status shows the link as cut.
+        let has_served = self.node.get().and_then(Weak::upgrade).is_some_and(|it| it.has_served());
+        if let Some(path) = self.path.as_ref().filter(|_| !has_served) {
+            fail_stop(NOT_LET_GO_ON, &data_dir::note_older_copy(path));
+        }
     }
 }
 

@@ -80,6 +80,9 @@ pub trait Host: Send + Sync + 'static {
 
     /// A member says that this node was declared lost: it must not go on.
     fn declared_lost(&self);
+
+    /// A member says that this disk lacks what this node has confirmed before.
+    fn older_copy(&self);
 }
 
 /// How a node came to be a member.
@@ -246,6 +249,10 @@ impl<H: Host> Driver<H> {
                     }
                     PeerEvent::DeclaredLost => {
                         self.host.declared_lost();
+                        None
+                    }
+                    PeerEvent::OlderCopy => {
+                        self.host.older_copy();
                         None
                     }
                 },

@@ -13,7 +13,9 @@ use super::beats::Beats;
 use super::frame::{Broken, Sequence, read_message};
 use super::hello::{self, Hello};
 use super::stream::Stream;
+use super::witness::Seen;
 use super::{Lane, Shared};
+use crate::clock;
 use crate::lines::Lines;
 use crate::places::{Place, Places};
 
@@ -58,7 +60,7 @@ async fn serve(shared: Arc<Shared>, tcp: TcpStream, address: SocketAddr, place: 
     let Ok(admitted) = shared.registry.admit(&theirs) else { return };
     let (node, lane) = (theirs.node, theirs.lane);
     tokio::select! {
-        Err(broken) = receive(&shared, stream, &mine, &theirs) => {
+        Err(broken) = receive(&shared, stream, &mine, &theirs, &admitted.seen) => {
             tracing::debug!(%node, %lane, error = %broken, "a stream has ended");
         }
         _ = admitted.replaced => {
@@ -93,6 +95,7 @@ async fn receive(
     stream: Stream,
     mine: &Hello,
     theirs: &Hello,
+    seen: &Seen,
 ) -> Result<(), Broken> {
     let lane = theirs.lane.number();
     let mut incoming = Sequence::new(&theirs.draw, &mine.draw, lane);
@@ -103,7 +106,7 @@ async fn receive(
     let beats = Beats::new();
     let receiving = async {
         loop {
-            receive_one(shared, &beats, &mut reader, &mut incoming, theirs).await?;
+            receive_one(shared, &beats, &mut reader, &mut incoming, theirs, seen).await?;
         }
     };
     tokio::select! {
@@ -118,15 +121,19 @@ async fn receive_one(
     reader: &mut (impl tokio::io::AsyncRead + Unpin),
     incoming: &mut Sequence,
     theirs: &Hello,
+    seen: &Seen,
 ) -> Result<(), Broken> {
     let lane: Lane = theirs.lane;
     let head =
-        beats.next_head(reader, incoming, shared.limits.lanes.of(lane).message_bytes).await?;
+        beats.next_head(reader, incoming, shared.limits.lanes.of(lane).message_bytes, seen).await?;
+    if lane == Lane::Raft {
+        seen.message(clock::running());
+    }
     // Room first: if no messages are taken, none are read, and the sender's queue fills up.
     let intake = shared.intakes.of(lane);
     let room = intake.room(head.length()).await;
     let bytes = read_message(reader, incoming, &head).await?;
-    match intake.hand_on((theirs.node, theirs.start), bytes, room).await {
+    match intake.hand_on((theirs.node, theirs.life().start), bytes, room).await {
         true => Ok(()),
         false => Err(Broken::Closed),
     }

@@ -6,12 +6,14 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::BytesMut;
+use stator_model::lives::LogProgress;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::frame::{Broken, Frame, HEAD, Head, Rhythm, Sequence, read_frame};
 use super::queue::Queue;
+use super::witness::Seen;
 
 /// What reading and writing share at one end.
 pub(super) struct Beats {
@@ -46,22 +48,29 @@ impl Beats {
         }
     }
 
-    /// The sender writes what is queued, and beats. Older receivers know no rest.
+    /// The sender writes what is queued, and beats. Older receivers know no rest. With `log`, its mark precedes the messages that
+    /// may rest on it.
     pub(super) async fn send(
         &self,
         mut writer: impl AsyncWrite + Unpin,
         mut sequence: Sequence,
         queue: &Queue,
         may_rest: bool,
+        log: Option<&LogProgress>,
     ) -> Result<(), Broken> {
-        let mut batch = Vec::new();
+        let (mut batch, mut marked) = (Vec::new(), 0);
         loop {
             let mut out = BytesMut::new();
             // Taking from the queue loses nothing when the beat comes first: it ends with the taking.
             if timeout(self.rhythm().pause(), queue.next(&mut batch)).await.is_ok() {
                 self.is_answered.store(false, Ordering::Relaxed);
                 self.set(Rhythm::Awake);
-                out.reserve(batch.iter().map(|message| HEAD + message.len()).sum());
+                let bytes: usize = batch.iter().map(|message| HEAD + message.len()).sum();
+                out.reserve(HEAD + size_of::<u64>() + bytes);
+                if let Some(mark) = log.map(LogProgress::mark).filter(|it| it.position > marked) {
+                    sequence.mark(mark.position, &mut out);
+                    marked = mark.position;
+                }
                 batch.drain(..).for_each(|message| sequence.seal(&message, &mut out));
             } else if may_rest && self.is_answered.load(Ordering::Relaxed) {
                 self.set(Rhythm::Resting);
@@ -88,7 +97,7 @@ impl Beats {
             };
             match frame {
                 Frame::Beat => self.is_answered.store(true, Ordering::Relaxed),
-                Frame::Message(_) | Frame::Rest => return Err(Broken::Unasked),
+                Frame::Message(_) | Frame::Rest | Frame::Mark(_) => return Err(Broken::Unasked),
             }
         }
     }
@@ -99,6 +108,7 @@ impl Beats {
         reader: &mut (impl AsyncRead + Unpin),
         sequence: &mut Sequence,
         most: usize,
+        seen: &Seen,
     ) -> Result<Head, Broken> {
         loop {
             let rhythm = self.rhythm();
@@ -109,6 +119,7 @@ impl Beats {
                     return Ok(head);
                 }
                 Frame::Rest => self.set(Rhythm::Resting),
+                Frame::Mark(position) => seen.mark(position),
                 Frame::Beat => {}
             }
         }
@@ -190,7 +201,9 @@ mod tests {
             let (beats, (mut reader, writer)) = (Beats::new(), split(far));
             let receive = async {
                 let mut sequence = sequence();
-                while let Ok(head) = beats.next_head(&mut reader, &mut sequence, 100).await {
+                while let Ok(head) =
+                    beats.next_head(&mut reader, &mut sequence, 100, &Seen::default()).await
+                {
                     let message = read_message(&mut reader, &mut sequence, &head).await;
                     hand_on.send(message.unwrap()).unwrap();
                 }
@@ -206,7 +219,7 @@ mod tests {
         let sender = tokio::spawn(async move {
             let (beats, (reader, writer)) = (Beats::new(), split(near));
             tokio::select! {
-                ended = beats.send(writer, sequence(), &queued, may_rest) => ended,
+                ended = beats.send(writer, sequence(), &queued, may_rest, None) => ended,
                 ended = beats.watch(reader, sequence()) => ended,
             }
         });

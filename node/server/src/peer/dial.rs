@@ -76,10 +76,14 @@ impl Error {
         }
     }
 
-    /// Whether the other end says that this node was declared lost.
-    const fn says_lost(&self) -> bool {
-        let lost = hello::DECLARED_LOST;
-        matches!(self, Self::Hello { error: hello::Error::Refused { code, .. } } if *code == lost)
+    /// What the other end says of this node, if that may end its process.
+    const fn verdict(&self) -> Option<PeerEvent> {
+        let Self::Hello { error: hello::Error::Refused { code, .. } } = self else { return None };
+        match *code {
+            hello::DECLARED_LOST => Some(PeerEvent::DeclaredLost),
+            hello::OLDER_COPY => Some(PeerEvent::OlderCopy),
+            _ => None,
+        }
     }
 }
 
@@ -119,8 +123,8 @@ pub(super) async fn keep(shared: Arc<Shared>, address: SocketAddr) {
                 continue;
             }
             Err(error) => {
-                if error.says_lost() {
-                    let _ = shared.events.send(PeerEvent::DeclaredLost).await;
+                if let Some(verdict) = error.verdict() {
+                    let _ = shared.events.send(verdict).await;
                 }
                 if known.is_none() || clock::running() >= began + MOVING {
                     report(&shared, address, &error);
@@ -171,7 +175,7 @@ async fn link(shared: &Arc<Shared>, address: SocketAddr) -> Result<Error, Error>
         std::future::pending::<()>().await;
     };
     let ended = tokio::select! {
-        Err(broken) = pump(stream, &mine, &theirs, queues.of(Lane::Control)) => broken.into(),
+        Err(broken) = pump(shared, stream, &mine, &theirs, queues.of(Lane::Control)) => broken.into(),
         _ = kicked => Error::Restarted,
         () = announce => Error::Restarted,
         Some(ended) = others.join_next() => ended.unwrap_or(Error::OtherNode),
@@ -191,8 +195,8 @@ struct Up<'a> {
 
 impl Up<'_> {
     async fn report(&self) {
-        let Hello { node, name, start, features, .. } = self.theirs.clone();
-        let event = PeerEvent::Up { node, name, start, features };
+        let Hello { node, name, features, .. } = self.theirs.clone();
+        let event = PeerEvent::Up { node, name, start: self.theirs.life().start, features };
         // Reported or not, a down does no harm; one that is missing would.
         self.reported.store(true, Ordering::Relaxed);
         let _ = self.shared.events.send(event).await;
@@ -206,7 +210,7 @@ impl Up<'_> {
     }
 
     fn is_down(&self) -> PeerEvent {
-        PeerEvent::Down { node: self.theirs.node, start: self.theirs.start }
+        PeerEvent::Down { node: self.theirs.node, start: self.theirs.life().start }
     }
 }
 
@@ -232,14 +236,14 @@ async fn keep_lane(
     let mut pause = Pause::new(&shared.limits);
     loop {
         match dial(shared, address, lane).await {
-            Ok((_, _, theirs)) if (theirs.node, theirs.start) != (node.node, node.start) => {
+            Ok((_, _, theirs)) if (theirs.node, theirs.life()) != (node.node, node.life()) => {
                 return Error::OtherNode;
             }
             Ok((stream, mine, theirs)) => {
                 pause = Pause::new(&shared.limits);
                 queue.open();
                 opened();
-                let ended = pump(stream, &mine, &theirs, queue).await;
+                let ended = pump(shared, stream, &mine, &theirs, queue).await;
                 queue.close();
                 match ended {
                     Err(silent @ Broken::Silent(_)) => return silent.into(),
@@ -277,14 +281,22 @@ async fn dial(
 }
 
 /// Sends what waits until the stream ends.
-async fn pump(stream: Stream, mine: &Hello, theirs: &Hello, queue: &Queue) -> Result<(), Broken> {
+async fn pump(
+    shared: &Shared,
+    stream: Stream,
+    mine: &Hello,
+    theirs: &Hello,
+    queue: &Queue,
+) -> Result<(), Broken> {
     let lane = theirs.lane.number();
     let outgoing = Sequence::new(&mine.draw, &theirs.draw, lane);
     let incoming = Sequence::new(&theirs.draw, &mine.draw, lane);
     let (reader, writer) = tokio::io::split(stream.bytes);
     let (beats, may_rest) = (Beats::new(), theirs.features.max() >= FeatureLevel::QUIET);
+    let log =
+        Some(&*shared.identity.log).filter(|_| theirs.takes_marks && theirs.lane == Lane::Raft);
     tokio::select! {
-        ended = beats.send(writer, outgoing, queue, may_rest) => ended,
+        ended = beats.send(writer, outgoing, queue, may_rest, log) => ended,
         ended = beats.watch(reader, incoming) => ended,
     }
 }

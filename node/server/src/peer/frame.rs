@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! length     4 bytes, big endian: of the message
-//! kind       1 byte: 1 a message; 2 a beat and 3 a rest, which have none
+//! kind       1 byte: 1 a message; 2 a beat and 3 a rest, which have none; 4 a log mark, whose position has 8 bytes
 //! checksum   4 bytes: CRC-32C over what both ends drew for this connection, lane and direction, over the
 //!            number of the frame on it, and over length, kind and message
 //! message
@@ -24,6 +24,7 @@ pub(super) const HEAD: usize = 9;
 const MESSAGE: u8 = 1;
 const BEAT: u8 = 2;
 const REST: u8 = 3;
+const MARK: u8 = 4;
 /// Room that a message gets before its bytes come: a length alone costs the reader no more.
 const FIRST_ROOM: usize = 64 * 1024;
 
@@ -111,6 +112,11 @@ impl Sequence {
         self.frame(REST, &[], out);
     }
 
+    /// Appends the position of a log mark.
+    pub(super) fn mark(&mut self, position: u64, out: &mut BytesMut) {
+        self.frame(MARK, &position.to_be_bytes(), out);
+    }
+
     fn frame(&mut self, kind: u8, message: &[u8], out: &mut BytesMut) {
         let length = u32::try_from(message.len()).expect("queues take no message of 4 GB");
         out.reserve(HEAD + message.len());
@@ -142,6 +148,8 @@ pub(super) enum Frame {
     Message(Head),
     Beat,
     Rest,
+    /// The log of the sender is synced up to this position.
+    Mark(u64),
 }
 
 /// Waits for the next frame, for as long as it takes. Its message has at most so many bytes.
@@ -160,6 +168,11 @@ pub(super) async fn read_frame(
         }
         BEAT => Ok(Frame::Beat),
         REST => Ok(Frame::Rest),
+        MARK => {
+            let position = stream.read_u64().await.map_err(ended)?;
+            let checksum = sequence.checksum(head.length, MARK, &position.to_be_bytes());
+            (checksum == head.checksum).then_some(Frame::Mark(position)).ok_or(Broken::Checksum)
+        }
         kind => Err(Broken::Kind(kind)),
     }
 }
@@ -220,7 +233,7 @@ mod tests {
             loop {
                 let head = match read_frame(&mut bytes, &mut sequence, MOST).await {
                     Ok(Frame::Message(head)) => head,
-                    Ok(Frame::Beat | Frame::Rest) => continue,
+                    Ok(Frame::Beat | Frame::Rest | Frame::Mark(_)) => continue,
                     Err(broken) => return (messages, broken),
                 };
                 match read_message(&mut bytes, &mut sequence, &head).await {

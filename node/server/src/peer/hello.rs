@@ -17,6 +17,7 @@ use std::io;
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message as _;
 use stator_catalog::{FeatureLevel, FeatureRange};
+use stator_model::lives::{Life, Lives};
 use stator_model::{NodeId, StartNumber};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
@@ -27,6 +28,8 @@ const VERSION: u8 = 1;
 const MESSAGE_BYTES: u16 = 4_096;
 /// The code of [`Refusal::DeclaredLost`].
 pub(super) const DECLARED_LOST: u32 = 9;
+/// The code of [`Refusal::OlderCopy`].
+pub(super) const OLDER_COPY: u32 = 10;
 /// A node's name, at most: the longest DNS name.
 pub(crate) const NAME_BYTES: usize = 253;
 
@@ -36,11 +39,12 @@ pub(super) struct Hello {
     pub(super) cluster: [u8; 16],
     pub(super) node: NodeId,
     pub(super) name: String,
-    pub(super) start: StartNumber,
     pub(super) features: FeatureRange,
     pub(super) lane: Lane,
-    /// Drawn for this process: two processes on copies of one data directory differ in nothing else.
-    pub(super) process: [u8; 16],
+    /// Of its disk. Earlier releases name only the current one.
+    pub(super) lives: Lives,
+    /// Whether it can read log marks among the frames.
+    pub(super) takes_marks: bool,
     /// Drawn for this connection.
     pub(super) draw: [u8; 16],
 }
@@ -59,9 +63,13 @@ pub(super) enum Refusal {
     )]
     Copied { node: NodeId, known: String, name: String },
     #[error(
-        "it started {given} times, and {node} had started {seen} times: an older process, or an older copy of its data directory"
+        "another process runs as {0}: this is an older process, or its data directory is a copy"
     )]
-    Older { node: NodeId, given: u32, seen: u32 },
+    Running(NodeId),
+    #[error(
+        "a later state of {0} was seen: this is an older process, or an older copy of its data directory"
+    )]
+    OlderCopy(NodeId),
     #[error("its certificate is not for {0}")]
     Certificate(String),
     #[error("it answered for another lane")]
@@ -80,7 +88,8 @@ impl Refusal {
             Self::Features { .. } => 2,
             Self::Myself => 3,
             Self::Copied { .. } => 4,
-            Self::Older { .. } => 5,
+            Self::Running(_) => 5,
+            Self::OlderCopy(_) => OLDER_COPY,
             Self::Certificate(_) => 6,
             Self::Lane => 7,
             Self::Full => 8,
@@ -145,6 +154,20 @@ mod wire {
         /// 16 bytes.
         #[prost(bytes = "bytes", tag = "9")]
         pub(super) draw: Bytes,
+        /// The oldest first, and the current one last. None in earlier releases.
+        #[prost(message, repeated, tag = "10")]
+        pub(super) lives: Vec<Life>,
+    }
+
+    #[derive(Clone, PartialEq, prost::Message)]
+    pub(super) struct Life {
+        #[prost(uint32, tag = "1")]
+        pub(super) start: u32,
+        /// 16 bytes.
+        #[prost(bytes = "bytes", tag = "2")]
+        pub(super) id: Bytes,
+        #[prost(uint64, tag = "3")]
+        pub(super) began_at: u64,
     }
 
     #[derive(Clone, PartialEq, prost::Message)]
@@ -157,6 +180,11 @@ mod wire {
 }
 
 impl Hello {
+    /// That of its process.
+    pub(super) const fn life(&self) -> &Life {
+        self.lives.current()
+    }
+
     /// Whether this node goes on with one that says this; what depends on more than the two hellos is
     /// looked at elsewhere.
     pub(super) fn meets(&self, theirs: &Self) -> Result<(), Refusal> {
@@ -168,7 +196,7 @@ impl Hello {
         if theirs.node == self.node {
             let (known, name) = (self.name.clone(), theirs.name.clone());
             let copied = Refusal::Copied { node: self.node, known, name };
-            return Err(if theirs.process == self.process { Refusal::Myself } else { copied });
+            return Err(if theirs.life() == self.life() { Refusal::Myself } else { copied });
         }
         if theirs.features.common(self.features).is_none() {
             return Err(Refusal::Features { mine: self.features, theirs: theirs.features });
@@ -180,15 +208,21 @@ impl Hello {
     }
 
     fn message(&self) -> wire::Hello {
+        let life = |life: &Life| wire::Life {
+            start: life.start.0,
+            id: Bytes::copy_from_slice(&life.id),
+            began_at: life.began_at,
+        };
         wire::Hello {
+            lives: self.lives.iter().filter(|_| self.takes_marks).map(life).collect(),
             cluster: Bytes::copy_from_slice(&self.cluster),
             node: self.node.get(),
             name: self.name.clone(),
-            start: self.start.0,
+            start: self.life().start.0,
             min_level: self.features.min().get(),
             max_level: self.features.max().get(),
             lane: u32::from(self.lane.number()),
-            process: Bytes::copy_from_slice(&self.process),
+            process: Bytes::copy_from_slice(&self.life().id),
             draw: Bytes::copy_from_slice(&self.draw),
         }
     }
@@ -203,14 +237,24 @@ impl Hello {
         if !is_name(&message.name) {
             return Err(Error::Malformed("the name"));
         }
+        let life = |life: &wire::Life| {
+            let id = array(&life.id, "a life")?;
+            Ok(Life { start: StartNumber(life.start), id, began_at: life.began_at })
+        };
+        let lives: Vec<_> = message.lives.iter().map(life).collect::<Result<_, Error>>()?;
+        let current = Life {
+            start: StartNumber(message.start),
+            id: array(&message.process, "the process")?,
+            began_at: lives.last().map_or(0, |life| life.began_at),
+        };
         Ok(Self {
+            takes_marks: !lives.is_empty(),
+            lives: Lives::new(lives, current),
             cluster: array(&message.cluster, "the cluster")?,
             node: NodeId::new(message.node),
             name: message.name.clone(),
-            start: StartNumber(message.start),
             features: features.ok_or(Error::Malformed("the feature levels"))?,
             lane: lane.ok_or(Error::Malformed("the lane"))?,
-            process: array(&message.process, "the process")?,
             draw: array(&message.draw, "the draw")?,
         })
     }
@@ -303,20 +347,26 @@ pub(super) async fn read(stream: &mut (impl AsyncRead + Unpin)) -> Result<Hello,
 mod tests {
     use proptest::prelude::*;
     use stator_catalog::{FeatureLevel, FeatureRange};
+    use stator_model::lives::{Life, Lives};
     use stator_model::{NodeId, StartNumber};
 
     use super::{Error, Hello, Refusal, is_name, read, refuse, write};
     use crate::peer::Lane;
 
+    fn life(start: u32, id: [u8; 16], began_at: u64) -> Life {
+        Life { start: StartNumber(start), id, began_at }
+    }
+
+    /// As an earlier release says it.
     fn hello() -> Hello {
         Hello {
             cluster: *b"0123456789abcdef",
             node: NodeId::new(300),
             name: "stator-a-0".to_owned(),
-            start: StartNumber(7),
             features: FeatureRange::new(FeatureLevel::ONE_NODE, FeatureLevel::NODES).unwrap(),
             lane: Lane::Control,
-            process: *b"abcdefghijklmnop",
+            lives: Lives::new(Vec::new(), life(7, *b"abcdefghijklmnop", 0)),
+            takes_marks: false,
             draw: *b"ABCDEFGHIJKLMNOP",
         }
     }
@@ -339,6 +389,16 @@ mod tests {
         let sum = crc32c::crc32c(golden).to_be_bytes();
         assert_eq!(written(), [&golden[..], &sum].concat());
         assert_eq!(block_on(read(&mut &written()[..])).unwrap(), hello());
+    }
+
+    #[test]
+    fn all_lives_fit_beside_the_longest_name() {
+        let late = |before| life(u32::MAX - before, [7; 16], u64::MAX);
+        let lives = Lives::new((1..100).rev().map(late).collect(), late(0));
+        let name = ["a".repeat(62), "b".repeat(62), "c".repeat(63), "d".repeat(63)].join(".");
+        let (longest, mut out) = (Hello { lives, name, takes_marks: true, ..hello() }, Vec::new());
+        block_on(write(&mut out, &longest)).unwrap();
+        assert_eq!(block_on(read(&mut &out[..])).unwrap(), longest);
     }
 
     #[test]
@@ -367,7 +427,7 @@ mod tests {
         let refused = |theirs: Hello| mine.meets(&theirs).unwrap_err();
         assert!(matches!(refused(Hello { cluster: [1; 16], ..hello() }), Refusal::Cluster { .. }));
         assert_eq!(refused(mine.clone()), Refusal::Myself);
-        let copied = Hello { process: [9; 16], ..mine.clone() };
+        let copied = Hello { lives: Lives::new(Vec::new(), life(7, [9; 16], 0)), ..mine.clone() };
         assert!(matches!(refused(copied), Refusal::Copied { .. }));
         let level = FeatureLevel::new(9);
         let features = FeatureRange::new(level, level).unwrap();

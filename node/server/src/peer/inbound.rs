@@ -60,6 +60,8 @@ pub enum PeerEvent {
     },
     /// It says that this node was [declared lost](super::Peers::refuse). Comes again and again.
     DeclaredLost,
+    /// It has a log mark of this node that this disk has not passed. Comes again and again.
+    OlderCopy,
 }
 
 /// Where messages of one lane go in.

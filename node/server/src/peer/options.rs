@@ -2,16 +2,18 @@
 
 use std::io;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use stator_catalog::FeatureRange;
-use stator_model::{NodeId, StartNumber};
+use stator_model::NodeId;
+use stator_model::lives::LogProgress;
 
 use super::lane::{LaneLimits, PerLane};
 use super::tls::{TlsError, TlsFiles};
 
 /// Identifies this node.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Identity {
     /// Its cluster.
     pub cluster: [u8; 16],
@@ -19,8 +21,8 @@ pub struct Identity {
     pub node: NodeId,
     /// Its name: a DNS name.
     pub name: String,
-    /// How often its process has started.
-    pub start: StartNumber,
+    /// Its lives, and how far its log is synced.
+    pub log: Arc<LogProgress>,
     /// What it can read and write.
     pub features: FeatureRange,
 }

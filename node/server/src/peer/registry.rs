@@ -7,12 +7,15 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-use stator_model::{NodeId, StartNumber};
+use stator_model::NodeId;
+use stator_model::lives::Life;
 use tokio::sync::{Notify, oneshot};
 
 use super::hello::{Hello, Refusal};
 use super::queue::Queue;
+use super::witness::{Seen, Witness};
 use super::{KnownNode, Lane, LaneLimits, NODES, NotSent, PerLane};
+use crate::clock;
 
 /// Addresses that are dialled because a report said that a node is there, at most.
 const INVITED: usize = 64;
@@ -40,20 +43,20 @@ struct Nodes {
 
 #[derive(Debug)]
 struct Peer {
-    /// The newest life that sent a hello.
-    start: StartNumber,
+    witness: Witness,
     /// The address by which it is linked.
-    linked: Option<(SocketAddr, StartNumber)>,
+    linked: Option<SocketAddr>,
     queues: Arc<PerLane<Queue>>,
     /// Streams from it: dropping the sender ends the stream.
     inbound: PerLane<Option<(u64, oneshot::Sender<()>)>>,
-    /// Ends the link when a newer life of the node sends a hello.
+    /// Ends the link when another process of the node is let in.
     kick: Option<oneshot::Sender<()>>,
 }
 
 /// A stream from another node was let in.
 pub(super) struct Admitted {
     pub(super) stream: u64,
+    pub(super) seen: Arc<Seen>,
     /// Ends when a newer stream takes its place.
     pub(super) replaced: oneshot::Receiver<()>,
 }
@@ -61,7 +64,7 @@ pub(super) struct Admitted {
 /// A node is linked by this address.
 pub(super) struct Linked {
     pub(super) queues: Arc<PerLane<Queue>>,
-    /// Ends when a newer life of the node sends a hello.
+    /// Ends when another process of the node is let in.
     pub(super) kicked: oneshot::Receiver<()>,
 }
 
@@ -108,7 +111,7 @@ impl Registry {
         self.lock().invited.iter().cloned().collect()
     }
 
-    /// Whether a node may be the one it claims, by what is known of it; notes its newest life.
+    /// Whether a node may be the one it claims, by what is known of it; notes its process.
     pub(super) fn meet(&self, theirs: &Hello) -> Result<(), Refusal> {
         let mut nodes = self.lock();
         let node = theirs.node;
@@ -121,18 +124,11 @@ impl Registry {
         }
         nodes.make_room(node)?;
         let limits = &self.limits;
-        let peer = nodes.peers.entry(node).or_insert_with(|| Peer::new(theirs.start, limits));
-        if theirs.start < peer.start {
-            let (given, seen) = (theirs.start.0, peer.start.0);
-            return Err(Refusal::Older { node, given, seen });
-        }
-        if theirs.start > peer.start {
-            peer.start = theirs.start;
-            // Whatever belongs to the life before is over.
+        let peer = nodes.peers.entry(node).or_insert_with(|| Peer::new(*theirs.life(), limits));
+        if peer.witness.meet(theirs, peer.has_streams(), clock::running())? {
+            // Whatever belongs to the process before is over.
             peer.inbound = PerLane { raft: None, forward: None, snapshot: None, control: None };
-            if peer.linked.is_some_and(|(_, start)| start < theirs.start) {
-                peer.kick = None;
-            }
+            peer.kick = None;
         }
         Ok(())
     }
@@ -144,15 +140,15 @@ impl Registry {
         let stream = nodes.next_stream;
         let (keep, replaced) = oneshot::channel();
         let peer = nodes.peers.get_mut(&theirs.node).ok_or(Refusal::Full)?;
-        if theirs.start != peer.start {
-            let (node, given, seen) = (theirs.node, theirs.start.0, peer.start.0);
-            return Err(Refusal::Older { node, given, seen });
+        if theirs.life() != peer.witness.life() {
+            return Err(Refusal::Running(theirs.node));
         }
+        let seen = peer.witness.seen();
         *peer.inbound.of_mut(theirs.lane) = Some((stream, keep));
         if peer.linked.is_none() {
             self.received.notify_waiters();
         }
-        Ok(Admitted { stream, replaced })
+        Ok(Admitted { stream, seen, replaced })
     }
 
     /// A stream from a node has ended.
@@ -169,11 +165,11 @@ impl Registry {
     pub(super) fn link(&self, theirs: &Hello, address: SocketAddr) -> Option<Linked> {
         let mut nodes = self.lock();
         let peer = nodes.peers.get_mut(&theirs.node)?;
-        if peer.linked.is_some() || theirs.start < peer.start {
+        if peer.linked.is_some() || theirs.life() != peer.witness.life() {
             return None;
         }
         let (kick, kicked) = oneshot::channel();
-        peer.linked = Some((address, theirs.start));
+        peer.linked = Some(address);
         peer.kick = Some(kick);
         Some(Linked { queues: Arc::clone(&peer.queues), kicked })
     }
@@ -190,14 +186,14 @@ impl Registry {
     /// Whether the node that is linked by this address is one that may be.
     pub(super) fn is_kept(&self, address: SocketAddr) -> bool {
         let nodes = self.lock();
-        let at = |peer: &Peer| peer.linked.is_some_and(|(linked, _)| linked == address);
+        let at = |peer: &Peer| peer.linked == Some(address);
         let linked = nodes.peers.iter().find(|(_, peer)| at(peer));
         linked.is_some_and(|(node, _)| nodes.known.is_empty() || nodes.known.contains_key(node))
     }
 
     /// Whether a node is linked by this address.
     pub(super) fn is_linked(&self, address: SocketAddr) -> bool {
-        let at = |peer: &Peer| peer.linked.is_some_and(|(linked, _)| linked == address);
+        let at = |peer: &Peer| peer.linked == Some(address);
         self.lock().peers.values().any(at)
     }
 
@@ -236,14 +232,17 @@ impl Nodes {
 }
 
 impl Peer {
-    fn new(start: StartNumber, limits: &PerLane<LaneLimits>) -> Self {
+    fn new(life: Life, limits: &PerLane<LaneLimits>) -> Self {
         let queues = Arc::new(limits.map(|lane| Queue::new(*lane)));
         let inbound = PerLane { raft: None, forward: None, snapshot: None, control: None };
-        Self { start, linked: None, queues, inbound, kick: None }
+        Self { witness: Witness::new(life), linked: None, queues, inbound, kick: None }
     }
 
     fn is_in_use(&self) -> bool {
-        let streams = || Lane::ALL.into_iter().any(|lane| self.inbound.of(lane).is_some());
-        self.linked.is_some() || streams()
+        self.linked.is_some() || self.has_streams()
+    }
+
+    fn has_streams(&self) -> bool {
+        Lane::ALL.into_iter().any(|lane| self.inbound.of(lane).is_some())
     }
 }

@@ -29,6 +29,8 @@ pub struct ArchivePlan {
     pub restores: u64,
     /// The run is so many days without faults of the bucket, instead of seconds with them.
     pub days: Option<u64>,
+    /// It ends with disks that are put back from snapshots.
+    pub puts_disks_back: bool,
 }
 
 /// What a bucket does.
@@ -57,6 +59,13 @@ impl Plan {
     pub fn archived_cluster(seed: u64) -> Self {
         let (plan, mut random) = (Self::cluster(seed), Random::new(!seed ^ ARCHIVED).fork());
         Self { steps: plan.steps + 2_000, ..plan }.with_archive(3, &mut random)
+    }
+
+    /// The run of this seed with a cluster whose disks are put back from snapshots in the end.
+    pub fn past_cluster(seed: u64) -> Self {
+        let plan = Self::archived_cluster(seed);
+        let archive = plan.archive.map(|it| ArchivePlan { puts_disks_back: true, ..it });
+        Self { archive, steps: plan.steps / 4, ..plan }
     }
 
     /// The run of this seed with one node, whose one table is archived for so many days.
@@ -97,6 +106,7 @@ impl Plan {
             asks: random.within(25, 70) * pace,
             restores: random.below(4),
             days: None,
+            puts_disks_back: false,
         };
         // A step that shortens records to one image may have a megabyte, which short entries do not take.
         let views = if self.longest_entry == LONGEST_ENTRY { random.below(4) } else { 0 };

@@ -83,7 +83,7 @@ impl World<'_> {
         Ok(())
     }
 
-    fn leader_of_catalog(&self) -> Option<usize> {
+    pub(super) fn leader_of_catalog(&self) -> Option<usize> {
         self.nodes.iter().position(|node| node.process.as_ref().is_some_and(leads_the_catalog))
     }
 
@@ -171,7 +171,7 @@ impl World<'_> {
 
     /// Whether the bucket has all changes and a base of each partition, and has nothing under way.
     pub(super) fn is_all_uploaded(&self) -> bool {
-        let Some(archived) = &self.archived else { return true };
+        let Some(archived) = self.archived.as_ref().filter(|_| !self.is_past) else { return true };
         let mut processes = self.nodes.iter().filter_map(|node| node.process.as_ref());
         archived.stores.bucket.wakes_at().is_none()
             && processes.all(|process| {

@@ -85,7 +85,7 @@ impl World<'_> {
         self.settle()
     }
 
-    fn skip(&mut self, millis: u64) {
+    pub(super) fn skip(&mut self, millis: u64) {
         self.nodes.iter_mut().for_each(|node| node.clock.jump(millis, true));
         self.archived.iter().for_each(|it| it.stores.bucket.skip(millis));
     }

@@ -201,7 +201,7 @@ impl World<'_> {
     }
 
     /// Every table takes a write, whatever clocks show and whichever nodes have died.
-    fn write_everywhere(&mut self) -> Verdict {
+    pub(super) fn write_everywhere(&mut self) -> Verdict {
         (0..self.plan.names)
             .try_for_each(|name| self.write_at_rest(name, KeyNumber(0), WriteKind::Put))
     }
@@ -263,7 +263,7 @@ impl World<'_> {
         })
     }
 
-    fn ask_at_rest(&mut self, ask: Ask, on: usize) -> Verdict {
+    pub(super) fn ask_at_rest(&mut self, ask: Ask, on: usize) -> Verdict {
         self.summary.checked += 1;
         let mut call = Some(self.begin(ask, on)?);
         for _ in 0..progress::steps(self.plan) {

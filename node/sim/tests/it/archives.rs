@@ -18,6 +18,17 @@ fn archives_of_clusters_find_nothing() {
     campaign("clusters", 100, Plan::archived_cluster);
 }
 
+#[test]
+fn past_clusters_find_nothing() {
+    if let Some(seed) = number("STATOR_SEED") {
+        let replayed = replay(&Plan::past_cluster(seed));
+        return println!("{}", replayed.unwrap_or_else(|failure| panic!("{failure}")).1.join("\n"));
+    }
+    let seeds = 25 * number("STATOR_CASES").unwrap_or(1).max(1);
+    run_all(seeds, Plan::past_cluster);
+    println!("evidence: simulated past clusters seeds={seeds} violations=0");
+}
+
 /// A node whose catalog was behind answered for the time before recovery was disabled, and a backup got an instant in the gap.
 #[test]
 fn a_backup_counts_no_answer_about_an_earlier_time_in_the_archive() {

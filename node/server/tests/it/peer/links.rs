@@ -104,6 +104,40 @@ fn a_newer_life_ends_the_streams_of_the_one_before() {
 }
 
 #[test]
+fn a_disk_that_lacks_what_was_confirmed_is_refused_and_a_whole_one_is_not() {
+    let (mut one, two) = pair();
+    two.log.advance(8);
+    two.send(1, Lane::Raft, b"confirmed");
+    one.expect_message(2, Lane::Raft, b"confirmed");
+    two.kill();
+    let mut copy = Plan { start: 2, began_at: 7, ..Plan::new(2) }.start();
+    copy.know(&[&one]);
+    assert_eq!(copy.next_event(), PeerEvent::OlderCopy);
+    copy.kill();
+    let mut whole = Plan { start: 2, began_at: 8, ..Plan::new(2) }.start();
+    whole.know(&[&one]);
+    whole.expect_up(1, 1);
+}
+
+#[test]
+fn a_copy_waits_for_as_long_as_the_original_runs() {
+    let (mut one, two) = pair();
+    let greet = |one: &mut Node| {
+        two.send(1, Lane::Raft, b"greeting");
+        one.expect_message(2, Lane::Raft, b"greeting");
+    };
+    let mut copy = Plan { start: 2, ..Plan::new(2) }.start();
+    greet(&mut one);
+    copy.know(&[&one]);
+    eventually("the copy is refused", || {
+        greet(&mut one);
+        copy.peers.troubles().iter().any(|(_, why)| why.contains("another process runs"))
+    });
+    two.kill();
+    copy.expect_up(1, 1);
+}
+
+#[test]
 fn seeds_are_dialled_until_they_answer() {
     let down = reserved_address();
     let seeds = vec![format!("localhost:{}", down.port())];
@@ -186,7 +220,8 @@ fn a_copied_data_directory_is_refused() {
     copy.know(&[&one]);
     copy.expect_trouble("a data directory was copied");
     // And so is one that even has the name.
-    let twin = Plan { seeds: vec![one.address().to_string()], ..Plan::new(1) }.start();
+    let twin = Plan { life: Some([9; 16]), seeds: vec![one.address().to_string()], ..Plan::new(1) }
+        .start();
     twin.expect_trouble("a data directory was copied");
 
     let two = Plan::new(2).start();

@@ -49,6 +49,8 @@ impl Host for Memory {
     fn disconnected(&self, _node: NodeId) {}
 
     fn declared_lost(&self) {}
+
+    fn older_copy(&self) {}
 }
 
 /// A node under way. Fields are dropped in this order.

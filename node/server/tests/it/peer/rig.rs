@@ -2,6 +2,7 @@
 
 use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -10,6 +11,7 @@ use rcgen::{
     SanType,
 };
 use stator_catalog::FeatureRange;
+use stator_model::lives::{Life, LifeId, Lives, LogProgress};
 use stator_model::{NodeId, StartNumber};
 use stator_server::clock;
 use stator_server::peer::{
@@ -31,6 +33,10 @@ pub(super) struct Plan {
     pub(super) name: String,
     pub(super) cluster: [u8; 16],
     pub(super) start: u32,
+    /// The id of its life, if it is not the usual one of its start.
+    pub(super) life: Option<LifeId>,
+    /// Where its log ends.
+    pub(super) began_at: u64,
     pub(super) address: SocketAddr,
     pub(super) security: Security,
     pub(super) seeds: Vec<String>,
@@ -45,6 +51,8 @@ impl Plan {
             name: format!("node-{id}"),
             cluster: CLUSTER,
             start: 1,
+            life: None,
+            began_at: 1,
             address: reserved_address(),
             security: Security::PlaintextOnLoopback,
             seeds: Vec::new(),
@@ -58,18 +66,28 @@ impl Plan {
             .enable_all()
             .build()
             .expect("set-up works");
+        let life = |start: u32| Life {
+            start: StartNumber(start),
+            id: u128::from(start).to_be_bytes(),
+            began_at: self.began_at,
+        };
+        let current = Life { id: self.life.unwrap_or(life(self.start).id), ..life(self.start) };
+        let log = Arc::new(LogProgress::new(
+            Lives::new((1..self.start).map(life).collect(), current),
+            self.began_at,
+        ));
         let identity = Identity {
             cluster: self.cluster,
             node: NodeId::new(self.id),
             name: self.name,
-            start: StartNumber(self.start),
+            log: Arc::clone(&log),
             features: FeatureRange::SUPPORTED,
         };
         let listener = TcpListener::bind(self.address).expect("set-up works");
         let (security, seeds, limits) = (self.security, self.seeds, self.limits);
         let options = Options { identity, listener, security, seeds, limits };
         let (peers, inbound) = Peers::start(options, runtime.handle())?;
-        Ok(Node { id: NodeId::new(self.id), peers, inbound, runtime })
+        Ok(Node { id: NodeId::new(self.id), peers, inbound, log, runtime })
     }
 
     pub(super) fn start(self) -> Node {
@@ -108,6 +126,7 @@ pub(super) struct Node {
     pub(super) id: NodeId,
     pub(super) peers: Peers,
     pub(super) inbound: Inbound,
+    pub(super) log: Arc<LogProgress>,
     runtime: Runtime,
 }
 
