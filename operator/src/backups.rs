@@ -101,6 +101,11 @@ pub(crate) async fn look_for_kinds(context: &Context, scope: Option<&str>) -> Re
     Ok(())
 }
 
+/// A time of a spec as the admin API has it; `None` unless it is one after 1970.
+pub(crate) fn moment(text: &str) -> Option<u64> {
+    text.parse::<Timestamp>().ok()?.as_millisecond().try_into().ok()
+}
+
 /// A moment of the admin API as a status has it: to the second.
 pub(crate) fn time(millis: u64) -> Time {
     let second = i64::try_from(millis / 1000).ok().and_then(|it| Timestamp::from_second(it).ok());

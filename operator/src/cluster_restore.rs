@@ -121,11 +121,21 @@ async fn advance(
         *status =
             ClusterRestoreStatus { conditions: status.conditions.clone(), ..Default::default() };
         let stored = client.archived_clusters(object_store).await?.clusters;
-        let contents = match plan::source(spec, stored, &own) {
-            Ok(cluster) => client.contents(object_store, cluster, |_| ()).await?,
+        let cluster = match plan::source(spec, stored, &own) {
+            Ok(cluster) => cluster,
             Err(verdict) => return Ok(verdict),
         };
-        return Ok(plan::plan(spec, &contents, &own, status));
+        let contents = client.contents(object_store, cluster, |_| ()).await?;
+        let mut plan = match plan::draft(spec, &contents) {
+            Ok(plan) => plan,
+            Err(verdict) => return Ok(verdict),
+        };
+        let refused = Driver { client, object_store, cluster }.check(&mut plan).await?;
+        // The real run tries them again and again.
+        if spec.dry_run == Some(true) {
+            plan.give_up(refused);
+        }
+        return Ok(plan::adopt(spec, &contents, plan, &own, status));
     };
     if *target != own {
         let text = format!(

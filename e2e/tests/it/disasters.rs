@@ -13,6 +13,7 @@ mod many_tables;
 mod random_steps;
 mod snapshots;
 mod typing_errors;
+mod whole_restore;
 
 use std::path::Path;
 use std::time::Duration;

@@ -4,13 +4,16 @@
 
 use std::collections::BTreeMap;
 
+use futures_util::future::join_all;
 use stator_admin::api::{Reason, RestoreArchived, RestoreStep, Table, TableStatus};
-use stator_admin::cluster_restore::PlannedTable;
+use stator_admin::cluster_restore::{Plan, PlannedTable};
 
 use crate::{Client, Error};
 
 /// Tables that are filled at one time. The catalog allows 50, those of clients included.
 const AT_ONCE: usize = 25;
+/// Tables that are checked at one time.
+const CHECKED_AT_ONCE: usize = 8;
 /// Refusals after which a step is tried again.
 const PASSING: [Reason; 4] =
     [Reason::UnderWay, Reason::StoreUnavailable, Reason::Unavailable, Reason::Unknown];
@@ -60,6 +63,47 @@ impl Progress {
 }
 
 impl Driver<'_> {
+    /// Has the cluster check each table of a plan, and adds the warnings to that. Returns the tables that it would refuse, with the reasons.
+    ///
+    /// # Errors
+    /// If no node answers.
+    pub async fn check(&self, plan: &mut Plan) -> Result<BTreeMap<String, String>, Error> {
+        let mut refused = BTreeMap::new();
+        let check = async |table: &PlannedTable| {
+            self.client.check_restore(&table.name, &self.order(table, RestoreStep::Begin)).await
+        };
+        for tables in plan.tables.chunks(CHECKED_AT_ONCE) {
+            let checks: Vec<_> = tables.iter().map(check).collect();
+            for (PlannedTable { name, .. }, checked) in tables.iter().zip(join_all(checks).await) {
+                match checked {
+                    Ok(found) => plan
+                        .warnings
+                        .extend(found.warnings.iter().map(|it| format!("{name}: {it}"))),
+                    Err(Error::Refused(failure)) => {
+                        _ = refused.insert(name.clone(), failure.message)
+                    }
+                    Err(Error::Unexpected { .. }) => {
+                        plan.warnings
+                            .push("the tables were not checked: that needs newer nodes".into());
+                        return Ok(refused);
+                    }
+                    Err(error) => return Err(error),
+                }
+            }
+        }
+        Ok(refused)
+    }
+
+    fn order(&self, table: &PlannedTable, step: RestoreStep) -> RestoreArchived {
+        RestoreArchived {
+            object_store: self.object_store.to_owned(),
+            cluster: self.cluster.to_owned(),
+            table_id: table.id.clone(),
+            state: table.state.clone(),
+            step,
+        }
+    }
+
     /// One round: the first tables that wait take a step, each if it is ACTIVE after its last. `here` are the tables of the cluster.
     ///
     /// # Errors
@@ -87,13 +131,7 @@ impl Driver<'_> {
         let Some((step, later)) = progress.steps.split_first() else {
             return Ok(here.map_or(State::Failed("it was deleted".to_owned()), |_| State::Done));
         };
-        let order = RestoreArchived {
-            object_store: self.object_store.to_owned(),
-            cluster: self.cluster.to_owned(),
-            table_id: progress.table.id.clone(),
-            state: progress.table.state.clone(),
-            step: *step,
-        };
+        let order = self.order(&progress.table, *step);
         match self.client.restore_archived(&progress.table.name, &order).await {
             Ok(()) => {
                 progress.steps = later;

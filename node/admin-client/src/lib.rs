@@ -15,8 +15,8 @@ use stator_admin::api::{
     AccessKeys, Backup, BackupObject, Backups, Balance, CheckArchive, Checked, Clusters, Command,
     Contents, DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, DeletedTables, Explain,
     Explanation, HotKeys, Id, KeyChange, Membership, NewAccessKey, NewBackup, Nodes, Partition,
-    Partitions, Refused, Regions, ReleaseTable, Replicas, Reset, RestoreArchived, ScaleUnits,
-    Scrub, SlowRequests, Status, Storage, Store, Stores, Table, Tables, Tasks,
+    Partitions, Refused, Regions, ReleaseTable, Replicas, Reset, RestoreArchived, RestoreCheck,
+    ScaleUnits, Scrub, SlowRequests, Status, Storage, Store, Stores, Table, Tables, Tasks,
 };
 use stator_model::PartitionId;
 
@@ -251,6 +251,15 @@ impl Client {
     /// Takes a step of bringing a table of a lost cluster back.
     pub async fn restore_archived(&self, name: &str, step: &RestoreArchived) -> Result<(), Error> {
         self.order(Method::POST, &format!("/v1/tables/{name}/restore"), Some(step)).await
+    }
+
+    /// Makes all checks of such a step, and changes nothing.
+    pub async fn check_restore(
+        &self,
+        name: &str,
+        step: &RestoreArchived,
+    ) -> Result<RestoreCheck, Error> {
+        self.send(Method::POST, &format!("/v1/tables/{name}/check-restore"), Some(step)).await
     }
 
     /// All backups, page after page.

@@ -52,7 +52,7 @@ pub use command::{
 };
 pub use contents::{
     ArchivedState, ArchivedTable, Clusters, Contents, Instants, Inventory, InventoryTable,
-    RestoreArchived, RestoreStep,
+    RestoreArchived, RestoreCheck, RestoreStep,
 };
 pub use deleted_table::{DeletedTable, DeletedTables};
 pub use explain::{Explain, Explanation, Permission, PolicyStatement};
@@ -97,6 +97,9 @@ pub struct Status {
     /// The tables that may have been compressed without checksums, at feature level 14, and that no operator has marked as checked.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unchecked_tables: Vec<String>,
+    /// The restored tables whose time to live waits for `restore release-expiry`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub paused_expiry: Vec<String>,
 }
 
 /// What was deleted to let tests begin anew.

@@ -3,22 +3,49 @@
 use std::collections::BTreeMap;
 
 use stator_model::{
-    Billing, GlobalIndex, KeyAttribute, KeyAttributes, KeySchema, KeyType, LocalIndex,
-    OnDemandCaps, Projection as Projected, StreamView, TableDescription,
+    Attachment, Billing, Encryption, GlobalIndex, KeyAttribute, KeyAttributes, KeySchema, KeyType,
+    LocalIndex, OnDemandCaps, Projection as Projected, RecoveryDays, StreamView, TableDefinition,
+    TableDescription, TableSettings,
 };
 
 use crate::spec::{
-    AttributeDefinition, AttributeType, AutoScaling, BillingMode, ContributorInsights,
-    GlobalSecondaryIndex, KeyRole, KeySchemaElement, LocalSecondaryIndex, OnDemandThroughput,
-    Projection, ProjectionType, ProvisionedThroughput, StreamSpecification, StreamViewType,
-    TableSpec, Tag, TimeToLive, VectorIndex,
+    AttributeDefinition, AttributeType, AutoScaling, BillingMode, ContinuousBackups,
+    ContributorInsights, EncryptionType, GlobalSecondaryIndex, KeyRole, KeySchemaElement,
+    LocalSecondaryIndex, OnDemandThroughput, Partitioning, Projection, ProjectionType,
+    ProvisionedThroughput, SseSpecification, StreamSpecification, StreamViewType, TableClass,
+    TableSpec, Tag, TimeToLive, VectorIndex, size,
 };
 
 impl TableSpec {
     /// The spec that declares this table. It names it, and says nothing where the table has what it would have anyway.
     pub fn describing(table: &TableDescription) -> Self {
-        let keys = table.key_schema.attributes().chain(table.index_keys());
-        let types: BTreeMap<&str, KeyType> = keys.map(|it| (&*it.name, it.key_type)).collect();
+        // No `..`: a new part must be declared here.
+        let TableDefinition {
+            key_schema: keys,
+            local_indexes,
+            global_indexes,
+            stream,
+            expiry_attribute,
+            billing: paid,
+            settings,
+            warm: _,
+        } = TableDefinition::of(table);
+        let TableSettings {
+            class,
+            deletion_protection,
+            on_demand: caps,
+            encryption,
+            tags,
+            max_partition_bytes,
+            min_partitions,
+            auto_scaling,
+            recovery,
+            policies,
+            insights,
+        } = settings;
+        let attributes = keys.attributes().chain(table.index_keys());
+        let types: BTreeMap<&str, KeyType> =
+            attributes.map(|it| (&*it.name, it.key_type)).collect();
         let definition = |(name, key_type): (&str, KeyType)| AttributeDefinition {
             attribute_name: name.to_owned(),
             attribute_type: match key_type {
@@ -27,56 +54,64 @@ impl TableSpec {
                 KeyType::B => AttributeType::B,
             },
         };
-        let (billing_mode, provisioned_throughput) = billing(table.billing);
-        let caps = table.settings.on_demand;
+        let (billing_mode, provisioned_throughput) = billing(paid);
         let tag = |(key, value): (&str, &str)| Tag { key: key.to_owned(), value: value.to_owned() };
-        let mut spec = Self {
+        let partitioning = Partitioning {
+            min_partitions: min_partitions.map(|count| count.get().into()),
+            max_partition_bytes: max_partition_bytes.and_then(size),
+        };
+        Self {
             table_name: Some(table.name.clone()),
             attribute_definitions: types.into_iter().map(definition).collect(),
-            key_schema: key_schema(&(&table.key_schema).into()),
-            local_secondary_indexes: table
-                .local_indexes
+            key_schema: key_schema(&(&keys).into()),
+            local_secondary_indexes: local_indexes
                 .iter()
-                .map(|index| local_index(&table.key_schema, index))
+                .map(|index| local_index(&keys, index))
                 .collect(),
             global_secondary_indexes: table
                 .secondary_indexes()
                 .map(|index| global_index(table, index))
                 .collect(),
-            vector_indexes: table
-                .global_indexes
-                .iter()
-                .filter_map(VectorIndex::describing)
-                .collect(),
+            vector_indexes: global_indexes.iter().filter_map(VectorIndex::describing).collect(),
             billing_mode,
             provisioned_throughput,
-            auto_scaling: AutoScaling::describing(&table.settings.auto_scaling, None),
-            deletion_protection_enabled: None,
-            table_class: None,
-            sse_specification: None,
+            auto_scaling: AutoScaling::describing(&auto_scaling, None),
+            deletion_protection_enabled: deletion_protection.then_some(true),
+            table_class: match class {
+                stator_model::TableClass::Standard => None,
+                stator_model::TableClass::InfrequentAccess => {
+                    Some(TableClass::StandardInfrequentAccess)
+                }
+            },
+            sse_specification: match encryption {
+                Encryption::Default => None,
+                Encryption::Kms { key } => Some(SseSpecification {
+                    enabled: Some(true),
+                    sse_type: Some(EncryptionType::Kms),
+                    kms_master_key_id: key,
+                }),
+            },
             on_demand_throughput: on_demand(caps),
-            tags: (!table.settings.tags.is_empty())
-                .then(|| table.settings.tags.iter().map(tag).collect()),
-            stream_specification: table.stream().map(|stream| StreamSpecification {
+            tags: (!tags.is_empty()).then(|| tags.iter().map(tag).collect()),
+            stream_specification: stream.map(|view| StreamSpecification {
                 stream_enabled: true,
-                stream_view_type: Some(match stream.view {
+                stream_view_type: Some(match view {
                     StreamView::KeysOnly => StreamViewType::KeysOnly,
                     StreamView::NewImage => StreamViewType::NewImage,
                     StreamView::OldImage => StreamViewType::OldImage,
                     StreamView::NewAndOldImages => StreamViewType::NewAndOldImages,
                 }),
             }),
-            time_to_live: table.expiry_attribute().map(|attribute| TimeToLive {
-                enabled: true,
-                attribute_name: Some(attribute.to_owned()),
+            time_to_live: expiry_attribute
+                .map(|attribute| TimeToLive { enabled: true, attribute_name: Some(attribute) }),
+            continuous_backups: recovery.map(|days| ContinuousBackups {
+                point_in_time_recovery_enabled: true,
+                recovery_period_in_days: (days != RecoveryDays::MOST).then(|| days.get().into()),
             }),
-            continuous_backups: None,
-            contributor_insights: ContributorInsights::describing(&table.settings.insights, None),
-            partitioning: None,
-            resource_policy: None,
-        };
-        spec.set(&table.settings);
-        spec
+            contributor_insights: ContributorInsights::describing(&insights, None),
+            partitioning: Some(partitioning).filter(|it| *it != Partitioning::default()),
+            resource_policy: policies.document(Attachment::Table).map(|it| it.text().to_owned()),
+        }
     }
 }
 

@@ -11,8 +11,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use stator_model::{
-    Attachment, Encryption, EncryptionDraft, EncryptionFault, RecoveryDays, ResourcePolicies,
-    SseType, TableSettings, limits,
+    Encryption, EncryptionDraft, EncryptionFault, RecoveryDays, ResourcePolicies, SseType,
+    TableSettings, limits,
 };
 use stator_policy::{Kind, Policy};
 
@@ -149,31 +149,6 @@ impl TableSpec {
             recovery: self.continuous_backups.and_then(|it| it.days(violations)),
             ..TableSettings::default()
         }
-    }
-
-    /// Says the same settings of the table, and nothing where it has what it would have anyway.
-    pub(crate) fn set(&mut self, settings: &TableSettings) {
-        self.table_class = match settings.class {
-            stator_model::TableClass::Standard => None,
-            stator_model::TableClass::InfrequentAccess => {
-                Some(TableClass::StandardInfrequentAccess)
-            }
-        };
-        self.deletion_protection_enabled = settings.deletion_protection.then_some(true);
-        self.continuous_backups = settings.recovery.map(|days| ContinuousBackups {
-            point_in_time_recovery_enabled: true,
-            recovery_period_in_days: (days != RecoveryDays::MOST).then(|| days.get().into()),
-        });
-        self.resource_policy =
-            settings.policies.document(Attachment::Table).map(|it| it.text().to_owned());
-        self.sse_specification = match &settings.encryption {
-            Encryption::Default => None,
-            Encryption::Kms { key } => Some(SseSpecification {
-                enabled: Some(true),
-                sse_type: Some(EncryptionType::Kms),
-                kms_master_key_id: key.clone(),
-            }),
-        };
     }
 }
 
@@ -365,7 +340,7 @@ pub struct Tag {
 }
 
 /// How a table is cut into partitions.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Partitioning {
@@ -396,10 +371,17 @@ impl Partitioning {
 pub(crate) const BYTES_RULE: &str =
     "is a whole number from 1 to 999999 with Mi, Gi, M or G, such as 10Gi";
 
+const UNITS: [(&str, u64); 4] =
+    [("Gi", 1 << 30), ("G", 1_000_000_000), ("Mi", 1 << 20), ("M", 1_000_000)];
+
+/// The size that [`bytes`] reads so, if there is one.
+pub(crate) fn size(bytes: u64) -> Option<String> {
+    let (suffix, unit) = UNITS.iter().find(|(_, unit)| bytes.is_multiple_of(*unit))?;
+    Some(format!("{}{suffix}", bytes / unit))
+}
+
 /// The bytes of a size such as `512Mi`.
 pub(crate) fn bytes(text: &str) -> Option<u64> {
-    const UNITS: [(&str, u64); 4] =
-        [("Mi", 1 << 20), ("Gi", 1 << 30), ("M", 1_000_000), ("G", 1_000_000_000)];
     UNITS.iter().find_map(|(suffix, unit)| {
         let digits =
             text.strip_suffix(suffix).filter(|it| it.len() <= 6 && !it.starts_with(['0', '+']))?;

@@ -261,6 +261,22 @@ impl Archive {
         Ok(numbers)
     }
 
+    /// Deletes the data keys of this cluster if it has no table and no backup here, so that they have encrypted only probes. The caller
+    /// makes sure that none is on its way.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn drop_idle_keys(&self) -> Result<(), Error> {
+        if self.table_names(self.cluster).await?.is_empty()
+            && self.backups(self.cluster).await?.is_empty()
+        {
+            for key in self.list(&format!("{}/keys", self.cluster)).await? {
+                self.bucket.delete(&key.name).await?;
+            }
+        }
+        Ok(())
+    }
+
     /// Encrypts all data keys of this cluster under the highest key of the ring. After that the others are not needed.
     ///
     /// # Errors

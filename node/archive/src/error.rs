@@ -36,7 +36,7 @@ pub enum Error {
     },
     /// The key ring lacks a key, or has another one under its number.
     #[error(
-        "the archive is encrypted under key {0}, which the key ring of the object store does not have"
+        "the archive is encrypted under key {0}, which the key ring of the object store does not have, or has with another value"
     )]
     NoKey(u32),
     /// The folder of the cluster has a later state of it, as this claim shows.

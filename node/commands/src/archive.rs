@@ -48,8 +48,9 @@ impl AdminCli {
                 self.done(|| format!("{table} is being deleted"));
                 Ok(ExitCode::SUCCESS)
             }
-            RestoreCommand::Cluster { lost, dry_run, latest, accept_loss } => {
-                let goal = if *latest { Goal::Latest } else { Goal::CommonInstant };
+            RestoreCommand::Cluster { lost, dry_run, at, latest, accept_loss } => {
+                let goal =
+                    at.map_or(if *latest { Goal::Latest } else { Goal::CommonInstant }, Goal::At);
                 let mode = match (dry_run, accept_loss) {
                     (true, _) => Mode::DryRun,
                     (false, true) => Mode::AcceptLoss,
@@ -150,7 +151,14 @@ pub(super) fn notes(tables: &[Table]) -> impl Iterator<Item = String> {
         let recovery = table.recovery.iter().flat_map(recovery);
         let restore = table.restore.iter().map(|it| restore(it, table.partitions));
         let warnings = table.policy_warnings.iter().map(|text| format!("warning: {text}"));
-        recovery.chain(restore).chain(warnings).map(|note| format!("{}: {note}", table.name))
+        let paused = table.paused_expiry.iter().map(|attribute| {
+            format!("its time to live on {attribute} is paused until `restore release-expiry`")
+        });
+        recovery
+            .chain(restore)
+            .chain(paused)
+            .chain(warnings)
+            .map(|note| format!("{}: {note}", table.name))
     })
 }
 

@@ -5,8 +5,8 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use stator_admin::api::{ArchivedState, Contents, RestoreStep};
-use stator_admin::cluster_restore::{CommonInstant, Goal, Plan};
+use stator_admin::api::{ArchivedState, Contents, RestoreStep, Table};
+use stator_admin::cluster_restore::{CommonInstant, Goal, Plan, PlannedTable};
 use stator_admin_client::cluster_restore::{Driver, Progress, State};
 use stator_model::UnixMillis;
 
@@ -35,7 +35,12 @@ impl AdminCli {
         goal: Goal,
         mode: Mode,
     ) -> Result<ExitCode, Error> {
-        let (contents, plan) = self.plan(lost, goal).await?;
+        let (contents, mut plan) = self.plan(lost, goal).await?;
+        let refused = self.driver(lost, &plan)?.check(&mut plan).await?;
+        // The real run tries them too: what is in the way may pass.
+        if mode == Mode::DryRun {
+            plan.give_up(refused);
+        }
         self.show(&plan, || words(&plan, &contents));
         if mode != Mode::AcceptLoss
             && plan.instant.as_ref().is_some_and(CommonInstant::needs_consent)
@@ -63,7 +68,13 @@ impl AdminCli {
     pub(super) async fn release_expiry(&self, lost: &LostCluster) -> Result<ExitCode, Error> {
         let ((_, mut plan), here) =
             (self.plan(lost, Goal::Latest).await?, self.client.tables_by_name().await?);
+        // A table knows best what it was restored from: it may be an earlier one of its name.
+        let is_chosen = |name: &String| lost.tables.is_empty() || lost.tables.contains(name);
+        let restored = here.values().filter(|table| is_chosen(&table.name));
+        let restored: Vec<_> = restored.filter_map(|table| origin(table, &lost.cluster)).collect();
         plan.tables.retain(|table| !lost.tables.is_empty() || here.contains_key(&table.name));
+        plan.tables.retain(|table| restored.iter().all(|it| it.name != table.name));
+        plan.tables.extend(restored);
         let done = self.take_steps(lost, &plan, &[RestoreStep::ReleaseExpiry]).await?;
         self.done(|| format!("{done} tables have the time to live that they had"));
         Ok(exit_code(done == plan.tables.len()))
@@ -72,10 +83,19 @@ impl AdminCli {
     async fn plan(&self, lost: &LostCluster, goal: Goal) -> Result<(Contents, Plan), Error> {
         let contents = self.contents(&lost.object_store, &lost.cluster).await?;
         let plan = Plan::new(&contents, &lost.tables, goal)?;
-        match plan.tables.is_empty() && plan.lost.is_empty() {
+        match plan.tables.is_empty() && plan.lost.is_empty() && plan.offered.is_empty() {
             true => Err(Error::NoCluster(lost.cluster.clone())),
             false => Ok((contents, plan)),
         }
+    }
+
+    fn driver<'a>(&'a self, lost: &'a LostCluster, plan: &Plan) -> Result<Driver<'a>, Error> {
+        plan.tables.iter().try_for_each(|table| plain(&table.name).map(drop))?;
+        Ok(Driver {
+            client: &self.client,
+            object_store: &lost.object_store,
+            cluster: &lost.cluster,
+        })
     }
 
     /// Has all tables take these steps, each when it is ACTIVE after the last. Returns how many have; reports the others.
@@ -85,12 +105,7 @@ impl AdminCli {
         plan: &Plan,
         steps: &'static [RestoreStep],
     ) -> Result<usize, Error> {
-        plan.tables.iter().try_for_each(|table| plain(&table.name).map(drop))?;
-        let driver = Driver {
-            client: &self.client,
-            object_store: &lost.object_store,
-            cluster: &lost.cluster,
-        };
+        let driver = self.driver(lost, plan)?;
         let mut all: Vec<_> =
             plan.tables.iter().map(|it| Progress::new(it.clone(), steps)).collect();
         let mut printed = Vec::new();
@@ -110,6 +125,19 @@ impl AdminCli {
             tokio::time::sleep(LOOK_EVERY).await;
         }
     }
+}
+
+/// What a table was restored from, if that was its namesake in this cluster.
+fn origin(table: &Table, cluster: &str) -> Option<PlannedTable> {
+    let from =
+        table.restored.as_ref().filter(|it| it.cluster == cluster && it.table == table.name)?;
+    let state = from.backup.clone().map_or(ArchivedState::Latest, ArchivedState::Backup);
+    Some(PlannedTable {
+        name: table.name.clone(),
+        id: from.table_id.clone()?,
+        state,
+        moment: from.moment,
+    })
 }
 
 fn obstacle(Progress { table, state, .. }: &Progress) -> Option<String> {

@@ -54,6 +54,13 @@ pub(super) fn status(
     rows.extend(nodes.iter().flat_map(Node::trouble_lines).map(|line| ("  trouble", line)));
     rows.extend(failing.into_iter().map(|task| ("  failing task", task)));
     rows.extend(unchecked(status).map(|tables| ("unchecked tables", tables)));
+    if !status.paused_expiry.is_empty() {
+        let (names, program) = (status.paused_expiry.join(", "), program());
+        rows.push((
+            "expiry paused",
+            format!("{names}: check their items, then `{program} admin restore release-expiry ID`"),
+        ));
+    }
     rows.extend([
         ("partitions", counts.total.to_string()),
         ("  under-replicated", counts.under_replicated.to_string()),

@@ -31,7 +31,7 @@ mod first_items;
 mod order;
 pub mod regions;
 mod replace;
-mod restore_archived;
+pub mod restore_archived;
 mod split;
 pub mod stores;
 mod table;

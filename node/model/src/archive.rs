@@ -140,6 +140,8 @@ pub struct Restore {
     pub left: Vec<PartitionId>,
     /// Why it does not go on, as a leader said last. It is tried again and again.
     pub problem: Option<String>,
+    /// The attribute of the time to live that the table is to get back when an operator says so.
+    pub paused_expiry: Option<String>,
 }
 
 /// The id of a backup, as its ARN ends: `01489602797149-73d8d5bc`. Ids are in the order in which backups were made.

@@ -94,16 +94,44 @@ impl TableDefinition {
 
     /// That of a table as it is.
     pub fn of(table: &TableDescription) -> Self {
+        // No `..`: a new part must be copied here, or be named by the restore of a cluster.
+        let TableDescription {
+            key_schema,
+            local_indexes,
+            global_indexes,
+            billing,
+            settings,
+            history,
+            // Their accessors are used.
+            streams: _,
+            time_to_live: _,
+            // These belong to one life of a table.
+            id: _,
+            name: _,
+            version: _,
+            status: _,
+            created: _,
+            index_of: _,
+            archiving: _,
+            loading: _,
+            restored: _,
+            remains: _,
+            owner: _,
+            hash_secret: _,
+            // `Plan::notes` names these.
+            replication: _,
+            triggers: _,
+        } = table;
         let whole = |index: &GlobalIndex| GlobalIndex { filling: None, ..index.clone() };
         Self {
-            key_schema: table.key_schema.clone(),
-            local_indexes: table.local_indexes.clone(),
-            global_indexes: table.global_indexes.iter().map(whole).collect(),
+            key_schema: key_schema.clone(),
+            local_indexes: local_indexes.clone(),
+            global_indexes: global_indexes.iter().map(whole).collect(),
             stream: table.stream().map(|stream| stream.view),
             expiry_attribute: table.expiry_attribute().map(str::to_owned),
-            billing: table.billing,
-            warm: table.history.warm,
-            settings: table.settings.clone(),
+            billing: *billing,
+            warm: history.warm,
+            settings: settings.clone(),
         }
     }
 

@@ -313,6 +313,12 @@ impl TableDescription {
         self.index_of.is_none() && self.id != TableId::TRANSACTIONS && self.remains.is_none()
     }
 
+    /// The attribute of the time to live that it had before the restore of its cluster, until it gets one again.
+    pub fn paused_expiry(&self) -> Option<&str> {
+        let restore = self.restore().or(self.restored.as_deref())?;
+        restore.paused_expiry.as_deref().filter(|_| self.time_to_live.is_none())
+    }
+
     /// Whether it has, or once had, the class that stores compress.
     pub fn may_be_compressed(&self) -> bool {
         self.settings.class != TableClass::Standard || self.history.class.is_some()

@@ -106,6 +106,13 @@ impl KinesisDestination {
 }
 
 impl Triggers {
+    /// The names of the triggers, and the ARNs of the live destinations.
+    pub fn subscribers(&self) -> Vec<String> {
+        let Self { declared, kinesis } = self;
+        let live = kinesis.iter().filter(|it| it.subscription().is_some());
+        declared.iter().map(|it| it.name.clone()).chain(live.map(|it| it.stream.clone())).collect()
+    }
+
     /// The trigger of this name.
     pub fn named(&self, name: &str) -> Option<&Arc<Trigger>> {
         self.declared.iter().find(|it| it.name == name)

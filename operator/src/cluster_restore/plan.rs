@@ -2,8 +2,9 @@
 
 use stator_admin::api::{self, ArchivedState, Contents, Instants};
 use stator_admin::cluster_restore::{Goal, Plan, PlannedTable};
+use stator_model::UnixMillis;
 
-use crate::backups::{number, time};
+use crate::backups::{moment, number, time};
 use crate::kinds::{
     ClusterRestoreSpec, ClusterRestoreStatus, LostTable, Reason, RestorePhase, RestoredTable,
     StoredBackup, Verdict,
@@ -32,25 +33,35 @@ pub(super) fn source<'a>(
     Err(Verdict::stalled(Reason::Unrestorable, text))
 }
 
+/// The plan that a spec asks for.
+pub(super) fn draft(spec: &ClusterRestoreSpec, contents: &Contents) -> Result<Plan, Verdict> {
+    let invalid = |text: &str| Verdict::stalled(Reason::InvalidSpec, text);
+    let goal = match (&spec.restore_date_time, spec.latest == Some(true)) {
+        (None, false) => Goal::CommonInstant,
+        (None, true) => Goal::Latest,
+        (Some(_), true) => return Err(invalid("spec: set restoreDateTime or latest, not both")),
+        (Some(text), false) => Goal::At(UnixMillis(moment(text).ok_or_else(|| {
+            invalid("spec.restoreDateTime: is a time after 1970, such as 2026-11-20T10:00:00Z")
+        })?)),
+    };
+    Plan::new(contents, spec.tables.as_deref().unwrap_or_default(), goal).map_err(|unknown| {
+        invalid(&format!("spec.tables: {unknown}; a dry run without this field lists all"))
+    })
+}
+
 /// Puts the plan into the status, and fixes it for the cluster `own` if the restore may begin.
-pub(super) fn plan(
+pub(super) fn adopt(
     spec: &ClusterRestoreSpec,
     contents: &Contents,
+    plan: Plan,
     own: &str,
     status: &mut ClusterRestoreStatus,
 ) -> Verdict {
-    let goal = if spec.latest == Some(true) { Goal::Latest } else { Goal::CommonInstant };
     let chosen = spec.tables.as_deref().unwrap_or_default();
-    let plan = match Plan::new(contents, chosen, goal) {
-        Ok(plan) => plan,
-        Err(unknown) => {
-            let text = format!("spec.tables: {unknown}; a dry run without this field lists all");
-            return Verdict::stalled(Reason::InvalidSpec, text);
-        }
-    };
     let (count, lost) = (plan.tables.len(), plan.lost.len());
     status.notes = plan.notes(contents);
-    status.restore_date_time = plan.instant.as_ref().map(|it| time(Instants::moment(it.at)));
+    status.restore_date_time =
+        plan.instant.as_ref().map(|it| time(Instants::moment(it.at.saturating_add(1))));
     status.tables = plan.tables.into_iter().map(pending).collect();
     status.lost_tables = plan
         .lost
@@ -62,7 +73,7 @@ pub(super) fn plan(
         format!(
             "the common instant, which {} limits, gives up {} seconds, and {} tables lack it: set acceptLoss to take it, or latest for \
              all that each table has, or choose tables",
-            it.limited_by, it.given_up_millis.div_ceil(1000), it.lacking.len()
+            it.limited_by.as_deref().unwrap_or("restoreDateTime"), it.given_up_millis.div_ceil(1000), it.lacking.len()
         )
     });
     if spec.dry_run == Some(true) {

@@ -27,7 +27,10 @@ fn contents() -> Contents {
 fn planned(mut spec: Value) -> (ClusterRestoreSpec, ClusterRestoreStatus, Verdict) {
     spec["cluster"] = json!("lost");
     let (spec, mut status) = (from_value(spec).unwrap(), ClusterRestoreStatus::default());
-    let verdict = plan::plan(&spec, &contents(), "new", &mut status);
+    let verdict = match plan::draft(&spec, &contents()) {
+        Ok(plan) => plan::adopt(&spec, &contents(), plan, "new", &mut status),
+        Err(verdict) => verdict,
+    };
     (spec, status, verdict)
 }
 
@@ -83,6 +86,16 @@ fn a_restore_begins_only_if_it_is_no_dry_run_and_its_cost_is_accepted() {
         assert_eq!(status.target_cluster.is_some(), reason == Reason::Restoring, "{spec:?}");
         assert_eq!(status.backups.len(), usize::from(reason == Reason::DryRun), "{spec:?}");
     }
+}
+
+#[test]
+fn a_chosen_second_is_the_instant_and_excludes_latest() {
+    let (_, status, _) = planned(json!({"restoreDateTime": "1970-01-01T00:00:50Z"}));
+    assert_eq!(status.restore_date_time.unwrap().0.as_second(), 50);
+    assert!(status.target_cluster.is_some());
+    let (_, status, _) =
+        planned(json!({"restoreDateTime": "1970-01-01T00:00:50Z", "latest": true}));
+    assert!(status.target_cluster.is_none());
 }
 
 #[test]

@@ -33,13 +33,17 @@ pub struct ClusterRestoreSpec {
     /// The ObjectStore with its archive; `default` if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object_store_ref: Option<Reference>,
-    /// The names of the tables; all if absent.
+    /// The names of the tables, which may be deleted ones; all others if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 2500), inner(length(min = 3, max = 255)))]
     pub tables: Option<Vec<String>>,
     /// If true, the status shows the plan and the backups of the cluster, and nothing is restored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dry_run: Option<bool>,
+    /// Restores the tables that there were at this second, as they were then. The last common instant if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 40), extend("format" = "date-time"))]
+    pub restore_date_time: Option<String>,
     /// If true, each table gets all that the archive has of it. The last transactions may be incomplete.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub latest: Option<bool>,
@@ -187,6 +191,8 @@ pub(super) const RULES: &[Rule] = &[
                has(self.spec.objectStoreRef) == has(oldSelf.spec.objectStoreRef) && \
                (!has(self.spec.objectStoreRef) || self.spec.objectStoreRef == oldSelf.spec.objectStoreRef) && \
                has(self.spec.tables) == has(oldSelf.spec.tables) && (!has(self.spec.tables) || self.spec.tables == oldSelf.spec.tables) && \
+               has(self.spec.restoreDateTime) == has(oldSelf.spec.restoreDateTime) && \
+               (!has(self.spec.restoreDateTime) || self.spec.restoreDateTime == oldSelf.spec.restoreDateTime) && \
                (has(self.spec.latest) && self.spec.latest) == (has(oldSelf.spec.latest) && oldSelf.spec.latest) && \
                !self.spec.?dryRun.orValue(false))",
         message: "the restore has begun, and only acceptLoss and releaseExpiry can be changed: make another ClusterRestore",

@@ -1,6 +1,5 @@
 //! `restoreFrom` of a `Table`, as the nodes get it.
 
-use k8s_openapi::jiff::Timestamp;
 use kube::{Api, ResourceExt};
 use stator_admin::api::{self, RestoreSource, RestoredState};
 
@@ -58,8 +57,7 @@ fn source(from: &RestoreFrom, backup: Option<&Backup>) -> Result<RestoreSource, 
 
 fn at_second(at: &PointInTime) -> Result<RestoreSource, Verdict> {
     let read = |text: &String| {
-        let moment =
-            text.parse::<Timestamp>().ok().and_then(|it| it.as_millisecond().try_into().ok());
+        let moment = crate::backups::moment(text);
         let text =
             "spec.restoreFrom: restoreDateTime is a time after 1970, such as 2026-11-20T10:00:00Z";
         moment.map(RestoredState::At).ok_or_else(|| Verdict::stalled(Reason::InvalidSpec, text))

@@ -228,6 +228,9 @@ pub struct Period {
 pub struct Restoring {
     /// The name of the table that is read.
     pub table: String,
+    /// Its id.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub table_id: Option<String>,
     /// The cluster that had it.
     pub cluster: String,
     /// The id of the backup that is read, if one is.

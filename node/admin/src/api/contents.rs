@@ -43,6 +43,9 @@ pub struct Inventory {
     pub access_keys: Vec<String>,
     /// The regions of its remote clusters.
     pub regions: Vec<String>,
+    /// Whether its nodes encrypted their disks.
+    #[serde(default)]
+    pub is_encrypted: bool,
 }
 
 /// A table that a cluster had.
@@ -56,6 +59,9 @@ pub struct InventoryTable {
     pub id: String,
     /// Whether it had point-in-time recovery.
     pub has_recovery: bool,
+    /// The names of its triggers, and the ARNs of its live destinations in Kinesis.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub subscribers: Vec<String>,
 }
 
 /// The archive of a table.
@@ -79,6 +85,16 @@ pub struct ArchivedTable {
     pub last_change: Option<u64>,
     /// The first object that is damaged or missing, or why nothing can be read.
     pub problem: Option<String>,
+    /// The names of its triggers, and the ARNs of its live destinations in Kinesis.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub subscribers: Vec<String>,
+}
+
+impl ArchivedTable {
+    /// Whether an instant can be restored.
+    pub fn has(&self, instant: u64) -> bool {
+        self.restorable.iter().any(|it| (it.from..=it.to).contains(&instant))
+    }
 }
 
 /// Two instants, and all between them.
@@ -113,6 +129,14 @@ pub struct RestoreArchived {
     pub state: ArchivedState,
     /// What is to be done.
     pub step: RestoreStep,
+}
+
+/// A step of a restore would be taken.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct RestoreCheck {
+    /// What the table would lose in this cluster.
+    pub warnings: Vec<String>,
 }
 
 /// A state of an archived table.

@@ -55,6 +55,9 @@ pub struct Table {
     /// The same after that, if it ended at feature level 12 or above.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restored: Option<Restoring>,
+    /// The attribute of its time to live, while that waits for `restore release-expiry`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paused_expiry: Option<String>,
     /// What does not work as it seems to in its resource policies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub policy_warnings: Vec<String>,

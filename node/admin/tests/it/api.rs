@@ -32,6 +32,7 @@ fn answers_are_this_json() {
         feature_level: 2,
         possible_level: 3,
         unchecked_tables: Vec::new(),
+        paused_expiry: Vec::new(),
         throughput: Throughput::Enforce,
         catalog_leader: None,
         partitions: Counts { total: 4, under_replicated: 3, without_leader: 2, changing: 1 },
@@ -118,6 +119,7 @@ fn commands_are_this_json() {
 #[test]
 fn tables_are_this_json() {
     let table = |owner, item_count| Table {
+        paused_expiry: None,
         policy_warnings: Vec::new(),
         manifest: None,
         name: "orders".to_owned(),

@@ -60,7 +60,12 @@ struct SizedTable {
 
 impl SizedTable {
     fn new(table: &TableDescription, TableSize { partitions, items, bytes }: TableSize) -> Self {
-        let record = table::encode(table, FeatureLevel::ARCHIVE);
+        // IMPORTANT: the bytes go to a bucket, which others may read. No restore needs the credentials of a trigger.
+        let mut table = table.clone();
+        for trigger in &mut table.triggers.declared {
+            Arc::make_mut(trigger).secrets.0.clear();
+        }
+        let record = table::encode(&table, FeatureLevel::ARCHIVE);
         Self { id: table.id.as_bytes().to_vec(), record, partitions, items, bytes }
     }
 

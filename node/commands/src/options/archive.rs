@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use stator_model::UnixMillis;
+use stator_trigger::parse_time;
 
 /// The commands about object stores.
 #[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
@@ -99,9 +101,12 @@ pub enum RestoreCommand {
         /// The cluster and its tables.
         #[command(flatten)]
         lost: LostCluster,
-        /// Show what would come back, and change nothing
+        /// Make all checks and show what would come back, and change nothing
         #[arg(long)]
         dry_run: bool,
+        /// Restore the tables that there were at this second, as they were then, such as 2027-01-01T09:30:00Z
+        #[arg(long, value_name = "TIME", value_parser = parse_time, conflicts_with = "latest")]
+        at: Option<UnixMillis>,
         /// Restore all that the archive has of each table, though the last transactions may be incomplete
         #[arg(long)]
         latest: bool,
@@ -124,7 +129,7 @@ pub struct LostCluster {
     /// The id of the lost cluster, as `archive list` shows it
     #[arg(value_name = "ID")]
     pub cluster: String,
-    /// Only this table; may be repeated [default: all]
+    /// Only this table, also a deleted one; may be repeated [default: all]
     #[arg(long = "table", value_name = "NAME")]
     pub tables: Vec<String>,
     /// The object store that has its archive

@@ -197,6 +197,7 @@ pub fn restoring(restore: &Restore) -> Restoring {
     Restoring {
         backup: restore.backup.map(|id| id.to_string()),
         table: restore.source.name.clone(),
+        table_id: Some(restore.source.id.to_string()),
         cluster: restore.source.cluster.to_string(),
         moment: restore.moment.0,
         to_the_end: restore.until == Until::End,

@@ -116,6 +116,7 @@ impl<E: Environment> Reader<'_, E> {
         Ok(api::ArchivedTable {
             created: about.created.0,
             has_recovery: about.settings.recovery.is_some(),
+            subscribers: about.triggers.subscribers(),
             restorable: verdict.spans.iter().map(instants).collect(),
             latest: verdict.end.map(|end| end.millis().0),
             last_change: verdict.last_change.map(|it| it.millis().0),

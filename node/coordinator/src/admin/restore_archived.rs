@@ -5,19 +5,64 @@
 
 use std::sync::Arc;
 
-use stator_admin::api::{ArchivedState, Failure, Reason, RestoreArchived, RestoreStep};
-use stator_catalog::{Claim, Command};
+use stator_admin::api::{
+    ArchivedState, Failure, Reason, RestoreArchived, RestoreCheck, RestoreStep,
+};
+use stator_catalog::{Claim, Command, FeatureLevel};
 use stator_model::{
     ArchivedTable, Attachment, DEFAULT_STORE, StreamUpdate, TableDefinition, TableDescription,
     TableOwner, TableUpdate, TimeToLiveUpdate, Timestamp, Until,
 };
-use stator_operation::Operation;
+use stator_operation::{Operation, TableKeys};
 
 use super::first_items::failure;
-use super::stores::{cluster, in_time, open};
-use super::{backups, in_its_words};
+use super::stores::{cluster, failing, in_time, open};
+use super::{CATCH_UP_TIME, backups, catalog, in_its_words};
 use crate::Environment;
-use crate::archive::{Source, Store, Unrestorable, Wanted, by_id, described, find, recorded};
+use crate::archive::{
+    Source, Store, Unrestorable, Wanted, by_id, described, find, inventory, recorded,
+};
+use crate::base::agreed;
+use crate::base::catalog::catch_up;
+
+/// Makes the checks of a step, and changes nothing. Any node answers.
+///
+/// # Errors
+/// What the step would be refused with.
+pub async fn check(
+    here: &impl Environment,
+    name: &str,
+    order: &RestoreArchived,
+) -> Result<RestoreCheck, Failure> {
+    catch_up(here, here.now() + CATCH_UP_TIME).await;
+    if let Some(command) = command(here, name, order).await? {
+        let (current, now) = (here.view(|picture| Arc::clone(&picture.catalog)), agreed(here));
+        current.decide(&command, now).map_err(|refusal| catalog::refused(&refusal))?;
+    }
+    let (store, archived) = (open(here, &order.object_store)?, archived(name, order)?);
+    let was = in_time(here, original(&store, &archived, &order.state)).await?;
+    // The last step would fail.
+    if was.settings.recovery.is_some() {
+        open(here, DEFAULT_STORE)?;
+    }
+    let service = here.service();
+    let mut policies = was.settings.policies.clone();
+    policies.0.retain(|attachment, _| *attachment == Attachment::Table);
+    let mut warnings = policies.warnings(name, &service.region, &service.account);
+    if !matches!(service.keys, TableKeys::Named(_)) {
+        let listed = async { inventory(&store, archived.cluster).await.map_err(failing) };
+        if in_time(here, listed).await?.is_some_and(|it| it.is_encrypted) {
+            warnings.push("it was encrypted on disk, and these nodes do not encrypt".to_owned());
+        }
+    }
+    Ok(RestoreCheck { warnings })
+}
+
+fn archived(name: &str, order: &RestoreArchived) -> Result<ArchivedTable, Failure> {
+    let id = order.table_id.parse();
+    let id = id.map_err(|_| Failure::new(Reason::BadRequest, "tableId: is a UUID"))?;
+    Ok(ArchivedTable { cluster: cluster(&order.cluster)?, name: name.to_owned(), id })
+}
 
 /// What is to be decided for a step; `None` if it was taken.
 pub(super) async fn command(
@@ -25,10 +70,7 @@ pub(super) async fn command(
     name: &str,
     order: &RestoreArchived,
 ) -> Result<Option<Command>, Failure> {
-    let store = open(here, &order.object_store)?;
-    let id = order.table_id.parse();
-    let id = id.map_err(|_| Failure::new(Reason::BadRequest, "tableId: is a UUID"))?;
-    let archived = ArchivedTable { cluster: cluster(&order.cluster)?, name: name.to_owned(), id };
+    let (store, archived) = (open(here, &order.object_store)?, archived(name, order)?);
     let was = in_time(here, original(&store, &archived, &order.state)).await?;
     let table = here.view(|picture| picture.catalog.table_by_name(name).cloned());
     match (order.step, table) {
@@ -47,7 +89,7 @@ pub(super) async fn command(
         (RestoreStep::Begin, Some(_)) => Ok(None),
         (RestoreStep::Begin, None) => {
             let source = in_time(here, source(here, &store, &archived, &order.state)).await?;
-            create(here, &source).map(Some)
+            create(here, source).map(Some)
         }
         (RestoreStep::Finish, Some(table)) => {
             let mut update = TableUpdate::default();
@@ -60,7 +102,8 @@ pub(super) async fn command(
             Ok(updating(name, update))
         }
         (RestoreStep::ReleaseExpiry, Some(table)) => {
-            let attribute = was.expiry_attribute().filter(|_| table.expiry_attribute().is_none());
+            let attribute = table.paused_expiry().or_else(|| was.expiry_attribute());
+            let attribute = attribute.filter(|_| table.expiry_attribute().is_none());
             let time_to_live = attribute.map(|it| TimeToLiveUpdate::Declared(Some(it.to_owned())));
             Ok(updating(name, TableUpdate { time_to_live, ..TableUpdate::default() }))
         }
@@ -117,7 +160,7 @@ async fn source(
     found.map_err(failure)
 }
 
-fn create(here: &impl Environment, source: &Source) -> Result<Command, Failure> {
+fn create(here: &impl Environment, mut source: Source) -> Result<Command, Failure> {
     let (name, mut definition) = (source.table.name.clone(), TableDefinition::of(&source.table));
     here.may_change(Operation::CreateTable, &name)
         .map_err(|it| in_its_words(Reason::Conflict, &it))?;
@@ -127,6 +170,10 @@ fn create(here: &impl Environment, source: &Source) -> Result<Command, Failure> 
     here.service().keys.check(&definition.settings.encryption).map_err(lacks_key)?;
     // The new table has other streams.
     definition.settings.policies.0.retain(|attachment, _| *attachment == Attachment::Table);
+    if here.view(|picture| picture.catalog.has_level(FeatureLevel::PAUSED_EXPIRY)) {
+        let attribute = source.table.expiry_attribute().or_else(|| source.table.paused_expiry());
+        source.restore.paused_expiry = attribute.map(str::to_owned);
+    }
     let new = source.new_table(name, definition, TableOwner::Api, here.secret());
     Ok(Command::CreateTable(Box::new(new)))
 }

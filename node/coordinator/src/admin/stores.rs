@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stator_admin::api::{self, DeclareStore, Failure, Reason, Stores};
-use stator_catalog::ArchiveCommand;
+use stator_catalog::{ArchiveCommand, Catalog};
 use stator_model::{ClusterId, ObjectStore, StoreKind};
 
 use super::archive::invalid;
@@ -102,10 +102,17 @@ async fn check_keys(here: &impl Environment, new: &Arc<ObjectStore>) -> Result<(
     let in_use = async {
         let store = Store::open(here, Arc::clone(new), cluster).map_err(failing)?;
         // Another forming of the cluster has these keys to look after.
-        match store.is_foreign(here).await.map_err(failing)? {
-            true => Ok(Vec::new()),
-            false => store.archive.keys_in_use().await.map_err(failing),
+        if store.is_foreign(here).await.map_err(failing)? {
+            return Ok(Vec::new());
         }
+        // A new cluster may have got a wrong ring first. A backup in any store passes through the default one.
+        let is_idle = |catalog: &Catalog| {
+            catalog.backups().next().is_none() && catalog.tables().all(|it| it.archiving.is_none())
+        };
+        if here.view(|picture| is_idle(&picture.catalog)) {
+            store.archive.drop_idle_keys().await.map_err(failing)?;
+        }
+        store.archive.keys_in_use().await.map_err(failing)
     };
     let in_use = in_time(here, in_use).await.map_err(|failure| {
         failing(format!("keyRing: no key is removed or changed while {failure}"))

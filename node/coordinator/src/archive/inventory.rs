@@ -8,6 +8,7 @@ use stator_admin::api;
 use stator_archive::Error;
 use stator_catalog::{Catalog, FeatureLevel};
 use stator_model::{ClusterId, DEFAULT_STORE, LogIndex, PartitionId, TableStatus};
+use stator_operation::TableKeys;
 use stator_replica::Published;
 
 use super::{Store, housekeeping_failed, store};
@@ -26,6 +27,8 @@ struct Inventory {
     access_keys: Vec<String>,
     #[prost(string, repeated, tag = "3")]
     regions: Vec<String>,
+    #[prost(bool, tag = "4")]
+    is_encrypted: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -36,6 +39,8 @@ struct Table {
     id: String,
     #[prost(bool, tag = "3")]
     has_recovery: bool,
+    #[prost(string, repeated, tag = "4")]
+    subscribers: Vec<String>,
 }
 
 /// Whether this node has to keep the inventory: it leads the catalog of a cluster that has anything in its archive.
@@ -51,7 +56,9 @@ pub(crate) async fn run(here: &impl Environment) {
     let (mut stored, mut due, mut is_failing) = (None, here.now(), false);
     while here.view(is_wanted) {
         if let Ok(store) = store(here, DEFAULT_STORE) {
-            let (index, inventory) = here.view(|picture| (picture.index, encode(&picture.catalog)));
+            let is_encrypted = matches!(here.service().keys, TableKeys::Named(_));
+            let (index, inventory) =
+                here.view(|picture| (picture.index, encode(&picture.catalog, is_encrypted)));
             let current = Some((store.declared.clone(), inventory.clone()));
             if stored != current || here.now() >= due {
                 let outcome = put(here, &store, index, inventory).await;
@@ -97,26 +104,37 @@ pub(crate) async fn inventory(
     Ok(store.archive.inventory(cluster).await?.and_then(|bytes| decode(&bytes)))
 }
 
-fn encode(catalog: &Catalog) -> Bytes {
+fn encode(catalog: &Catalog, is_encrypted: bool) -> Bytes {
     let tables = catalog.tables().filter(|it| it.status != TableStatus::Deleting).map(|it| Table {
         name: it.name.clone(),
         id: it.id.to_string(),
         has_recovery: it.settings.recovery.is_some(),
+        subscribers: it.triggers.subscribers(),
     });
     let names = catalog.access_keys().map(|it| it.grant.name.clone().unwrap_or(it.id.to_string()));
     let mut access_keys: Vec<_> = names.collect();
     access_keys.sort();
     access_keys.dedup();
     let regions = catalog.remote_clusters().map(|it| it.region.clone()).collect();
-    let inventory = Inventory { tables: tables.collect(), access_keys, regions };
+    let inventory = Inventory { tables: tables.collect(), access_keys, regions, is_encrypted };
     [&[VERSION][..], &inventory.encode_to_vec()].concat().into()
 }
 
 fn decode(bytes: &[u8]) -> Option<api::Inventory> {
-    let Inventory { tables, access_keys, regions } =
+    let Inventory { tables, access_keys, regions, is_encrypted } =
         Inventory::decode(bytes.strip_prefix(&[VERSION])?).ok()?;
-    let table = |Table { name, id, has_recovery }| api::InventoryTable { name, id, has_recovery };
-    Some(api::Inventory { tables: tables.into_iter().map(table).collect(), access_keys, regions })
+    let table = |Table { name, id, has_recovery, subscribers }| api::InventoryTable {
+        name,
+        id,
+        has_recovery,
+        subscribers,
+    };
+    Some(api::Inventory {
+        tables: tables.into_iter().map(table).collect(),
+        access_keys,
+        regions,
+        is_encrypted,
+    })
 }
 
 #[cfg(test)]
@@ -126,13 +144,20 @@ mod tests {
     #[test]
     fn the_bytes_never_change() {
         let golden = b"\x01\x0a\x08\x0a\x01t\x12\x01i\x18\x01\x12\x01k\x1a\x01r";
-        let table = api::InventoryTable { name: "t".into(), id: "i".into(), has_recovery: true };
+        let table = api::InventoryTable {
+            name: "t".into(),
+            id: "i".into(),
+            has_recovery: true,
+            subscribers: Vec::new(),
+        };
         let (access_keys, regions) = (vec!["k".to_owned()], vec!["r".to_owned()]);
         assert_eq!(
             decode(golden),
-            Some(api::Inventory { tables: vec![table], access_keys, regions })
+            Some(api::Inventory { tables: vec![table], access_keys, regions, is_encrypted: false })
         );
-        assert_eq!(decode(&encode(&Catalog::default())), Some(api::Inventory::default()));
+        assert_eq!(decode(&encode(&Catalog::default(), false)), Some(api::Inventory::default()));
+        let newer = decode(b"\x01\x0a\x03\x22\x01s\x20\x01").unwrap();
+        assert!(newer.is_encrypted && newer.tables[0].subscribers == ["s"]);
         assert_eq!(decode(b"\x02"), None);
     }
 }

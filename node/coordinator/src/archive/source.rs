@@ -175,6 +175,7 @@ impl Source {
             backup: None,
             items: size.items,
             left: Vec::new(),
+            paused_expiry: None,
             problem: None,
         };
         Self { table, size, restore }

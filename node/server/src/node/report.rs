@@ -55,6 +55,11 @@ impl Node {
             throughput: meta.throughput.into(),
             catalog_leader: leader_of(self, PartitionId::CATALOG).map(Id),
             partitions: counts,
+            paused_expiry: catalog
+                .tables()
+                .filter(|table| table.paused_expiry().is_some())
+                .map(|table| table.name.clone())
+                .collect(),
             unchecked_tables: catalog.unchecked_tables().map(|table| table.name.clone()).collect(),
         })
     }
@@ -199,6 +204,7 @@ impl Node {
             recovery,
             restore: table.restore().map(backups::restoring),
             restored: table.restored.as_deref().map(backups::restoring),
+            paused_expiry: table.paused_expiry().map(str::to_owned),
             policy_warnings: table.settings.policies.warnings(
                 &table.name,
                 &self.service.region,

@@ -87,6 +87,7 @@ impl Rig {
             backup: Some(backup),
             items: 2,
             left: Vec::new(),
+            paused_expiry: None,
             problem: None,
         };
         let loading = Some(Loading::Restore(Box::new(restore)));

@@ -58,6 +58,9 @@ pub(super) struct Restore {
     left: Vec<u64>,
     #[prost(string, optional, tag = "10")]
     problem: Option<String>,
+    /// From [`FeatureLevel::PAUSED_EXPIRY`](crate::FeatureLevel::PAUSED_EXPIRY) on.
+    #[prost(string, optional, tag = "11")]
+    paused_expiry: Option<String>,
 }
 
 impl From<&model::Loading> for Loading {
@@ -86,6 +89,7 @@ impl From<&model::Restore> for Restore {
             items: it.items,
             left: it.left.iter().map(|id| id.get()).collect(),
             problem: it.problem.clone(),
+            paused_expiry: it.paused_expiry.clone(),
         }
     }
 }
@@ -115,6 +119,7 @@ impl Restore {
             items: self.items,
             left: self.left.into_iter().map(PartitionId::new).collect(),
             problem: self.problem,
+            paused_expiry: self.paused_expiry,
         })
     }
 }

@@ -129,6 +129,7 @@ impl World {
             backup,
             items: 0,
             left: Vec::new(),
+            paused_expiry: None,
             problem: None,
         })));
         let decided = self.decide(&Command::CreateTable(Box::new(new)));

@@ -5,7 +5,9 @@ use axum::extract::{Path, RawQuery, Request, State};
 use axum::response::Response;
 use axum::routing::{get, post, put};
 use stator_admin::api::{Failure, NewBackup};
-use stator_coordinator::admin::{ArchiveOrder, Order, backups, check, contents, stores};
+use stator_coordinator::admin::{
+    ArchiveOrder, Order, backups, check, contents, restore_archived, stores,
+};
 
 use super::{
     BODY_BYTES, Done, NodeLink, TABLE_BYTES, after, answer, bad, carry_out, have_done, node, read,
@@ -21,6 +23,7 @@ pub(super) fn router() -> Router<NodeLink> {
         .route("/v1/object-stores/{name}/clusters", get(clusters))
         .route("/v1/object-stores/{name}/clusters/{id}", get(cluster_contents))
         .route("/v1/tables/{name}/restore", post(restore))
+        .route("/v1/tables/{name}/check-restore", post(check_restore))
         .route("/v1/backups", get(all_backups).post(create_backup))
         .route("/v1/backups/{id}", get(backup).delete(delete_backup))
         .route("/v1/backups/{id}/object", put(set_backup_object))
@@ -92,6 +95,18 @@ async fn restore(
 ) -> Response {
     let order = |step| Order::Backups(ArchiveOrder::RestoreArchived(name, step));
     answer(carry_out(&link, request, BODY_BYTES, order).await)
+}
+
+async fn check_restore(
+    State(link): State<NodeLink>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Response {
+    let check = async {
+        let step = read(request, BODY_BYTES).await?;
+        restore_archived::check(&*node(&link)?, &name, &step).await
+    };
+    answer(check.await)
 }
 
 async fn backups_named(

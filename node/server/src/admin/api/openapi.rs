@@ -80,6 +80,7 @@ fn list(it: &mut Description) {
     it.add::<Done>("post /v1/tables/{name}/release", "Releases a table from its object").with::<api::ReleaseTable>();
     it.add::<Done>("post /v1/tables/{name}/scale", "Changes the units of a table or an index").with::<api::ScaleUnits>();
     it.add::<Done>("post /v1/tables/{name}/restore", "Takes a step of restoring a table of a lost cluster").with::<api::RestoreArchived>();
+    it.add::<api::RestoreCheck>("post /v1/tables/{name}/check-restore", "Makes all checks of such a step, and changes nothing").with::<api::RestoreArchived>();
     it.add::<Done>("post /v1/tables/{name}/mark-checked", "Takes a table out of the unchecked ones that the status names");
     it.add::<Done>("post /v1/tables/{name}/cancel-restore", "Gives up a restore, and deletes its table");
     it.add::<api::Replicas>("get /v1/tables/{name}/replicas", "The members of a global table");
