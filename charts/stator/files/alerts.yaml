@@ -110,6 +110,17 @@ groups:
         Each election stops writes for a second or two. A node crashes or lacks CPU, or its links fail. It is named as `before`:
         kubectl logs --namespace {{ $labels.namespace }} --selector app.kubernetes.io/component=node --tail -1 | grep timeout
       runbook_url: docs/operations/monitoring.md#elections
+  - alert: StatorClockWrong
+    expr: >-
+      max by (namespace, pod) (abs(stator_server_clock_offset_seconds) + abs(stator_server_clock_step_seconds)) > 0
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: "The clock of {{ $labels.pod }} in {{ $labels.namespace }} is off by {{ $value }} seconds, or has jumped"
+      description: >-
+        Check the clock of its host. While a step of all clocks is held, items expire late, and writes to a global table can lose
+        against earlier ones of other regions: kubectl stator --namespace {{ $labels.namespace }} admin status
+      runbook_url: docs/operations/clocks.md#the-clocks-make-a-step
   - alert: StatorPartitionsWithoutLeader
     expr: sum by (object_namespace) (stator_operator_objects{reason="PartitionsWithoutLeader"}) > 0
     for: 5m

@@ -103,6 +103,24 @@ async fn a_database_that_is_suspended_or_deleted_is_not_down_while_its_operator_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_wrong_clock_is_named_and_so_is_a_step_of_all() {
+    const ALERT: &str = "StatorClockWrong";
+    let mut cluster = start().await;
+    cluster.kill_all().await;
+    let jumps = [0, 1, 2].map(|at| cluster.site(at).let_clock_jump(3_600));
+    cluster.start_all_again().await;
+    let prometheus = Prometheus::start(&cluster, None).await;
+    jumps[1].set(true);
+    let summaries = prometheus.until_firing(ALERT).await;
+    assert!(summaries.len() == 1 && summaries[0].contains("of node-1 in shop"), "{summaries:?}");
+    jumps.iter().for_each(|jump| jump.set(true));
+    let of_all = async || (prometheus.firing(ALERT).await.len() == 3).then_some(());
+    eventually("an alert of each node", LIMIT, of_all).await;
+    cluster.admin(0, "clock accept").await;
+    prometheus.until_quiet(ALERT).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn slow_disks_raise_the_alert_of_latency_and_one_that_hangs_is_named() {
     let mut cluster = start().await;
     let delays = delay_syncs(&mut cluster).await;

@@ -6,6 +6,7 @@
     reason = "answers are JSON, and a test is to fail if one has another shape"
 )]
 
+mod clocks;
 mod damage;
 mod loads;
 mod lost_cluster;

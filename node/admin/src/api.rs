@@ -18,6 +18,7 @@ mod access_key;
 mod backup;
 mod balance;
 mod check;
+mod clocks;
 mod command;
 mod contents;
 mod deleted_table;
@@ -47,6 +48,7 @@ pub use backup::{
 };
 pub use balance::{Balance, NodeBurden, PlannedMove};
 pub use check::{CheckArchive, CheckPosition, Checked, Promise};
+pub use clocks::{Clocks, WrongClock};
 pub use command::{
     Cancel, Command, Lead, Move, Prefer, RaiseLevel, Remove, Replace, SetState, Split, Unpin,
 };
@@ -100,6 +102,9 @@ pub struct Status {
     /// The restored tables whose time to live waits for `restore release-expiry`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paused_expiry: Vec<String>,
+    /// What is wrong with the clocks; absent if nothing is.
+    #[serde(default, skip_serializing_if = "Clocks::are_right")]
+    pub clocks: Clocks,
 }
 
 /// What was deleted to let tests begin anew.

@@ -6,7 +6,7 @@ use serde::Serialize;
 use stator_model::{Timestamp, UnixMillis};
 
 use self::candidate::{Candidate, candidates};
-use crate::api::{ArchivedState, ArchivedTable, Contents, Instants};
+use crate::api::{ArchivedState, ArchivedTable, Contents, Instants, Period};
 
 mod candidate;
 mod notes;
@@ -71,10 +71,16 @@ pub struct PlannedTable {
     pub moment: u64,
 }
 
-/// A table was chosen that the cluster did not have.
+/// What was chosen cannot be restored.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the cluster had no table {0:?} by then")]
-pub struct UnknownTable(pub String);
+pub enum BadChoice {
+    /// The cluster did not have this table.
+    #[error("the cluster had no table {0:?} by then; a dry run that chooses none lists all")]
+    Table(String),
+    /// Timestamps cannot tell the second from others.
+    #[error("the clocks made a step, so no second from {} to {} can be restored", UnixMillis(.0.from), UnixMillis(.0.to))]
+    Second(Period),
+}
 
 impl CommonInstant {
     /// Whether it costs so much that its user has to accept that.
@@ -87,15 +93,22 @@ impl Plan {
     /// The plan for the tables of these names; if there are none, for all that were not deleted.
     ///
     /// # Errors
-    /// If the cluster had no table of one of the names.
-    pub fn new(contents: &Contents, chosen: &[String], goal: Goal) -> Result<Self, UnknownTable> {
+    /// If the cluster had no table of one of the names, or the second is unclear.
+    pub fn new(contents: &Contents, chosen: &[String], goal: Goal) -> Result<Self, BadChoice> {
         let limit = match goal {
             Goal::At(moment) => Some(Timestamp::before(moment.whole_second()).bits()),
             Goal::CommonInstant | Goal::Latest => None,
         };
+        let unclear = |at: u64| {
+            let mut periods = contents.inventory.iter().flat_map(|it| &it.unclear);
+            periods.find(|period| period.blurs(Instants::moment(at.saturating_add(1)))).copied()
+        };
+        if let Some(period) = limit.and_then(unclear) {
+            return Err(BadChoice::Second(period));
+        }
         let mut tables = candidates(contents, limit);
         if let Some(name) = chosen.iter().find(|name| tables.iter().all(|it| it.name != **name)) {
-            return Err(UnknownTable(name.clone()));
+            return Err(BadChoice::Table(name.clone()));
         }
         let is_offered = |it: &&Candidate<'_>| {
             chosen.is_empty() && it.is_deleted && it.last_state(limit).is_some()
@@ -115,8 +128,15 @@ impl Plan {
             }),
             None => common_instant(&logs).filter(|_| goal == Goal::CommonInstant),
         };
+        let blurred = instant.as_ref().and_then(|instant| unclear(instant.at));
+        let warning = "the clocks made a step, so there is no common instant. Each table gets all that the archive has of it, and the \
+                       last transactions may be incomplete";
+        let (instant, warnings) = match blurred {
+            Some(_) => (None, vec![warning.to_owned()]),
+            None => (instant, Vec::new()),
+        };
         let at = instant.as_ref().map(|instant| instant.at);
-        let mut plan = Self { instant, offered, ..Self::default() };
+        let mut plan = Self { instant, offered, warnings, ..Self::default() };
         for table in tables {
             let (name, id) = (table.name.to_owned(), table.id.to_owned());
             match at.and_then(|at| table.state_at(at)).or_else(|| table.last_state(limit)) {

@@ -8,8 +8,9 @@
 
 use std::collections::BTreeSet;
 
+use bytes::Bytes;
 use stator_model::lives::{Lives, LogMark};
-use stator_model::{NodeId, StartNumber, planted};
+use stator_model::{NodeId, StartNumber, UnixMillis, planted};
 
 use crate::{Archive, Error, names};
 
@@ -40,6 +41,16 @@ impl Archive {
             Err(error) if error.unreadable().is_some() => Ok(None),
             Err(error) => Err(error),
         }
+    }
+
+    /// What the clock of the store shows, by the date that it gives to an object.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn time(&self) -> Result<Option<UnixMillis>, Error> {
+        let name = format!("{}/nodes/clock{}", self.cluster(), names::PROBE);
+        self.put_plain(&name, Bytes::new()).await?;
+        Ok(self.bucket().list_prefix(&name).await?.first().map(|listed| listed.stored))
     }
 
     /// The error for a claim of this node that is of a later state of the cluster.

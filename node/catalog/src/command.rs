@@ -3,6 +3,7 @@
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
+use stator_model::clock::ClockStep;
 use stator_model::resource_policy::OtherRevision;
 use stator_model::transfer::Job;
 use stator_model::vector::VectorConflict;
@@ -103,6 +104,8 @@ pub enum Command {
     Weigh(Vec<PartitionId>),
     /// Pause balancing, or resume it.
     PauseBalance(bool),
+    /// The time of the cluster makes this step.
+    AcceptClockStep(ClockStep),
     /// Something about object stores, backups, or a table that is loaded.
     Archive(ArchiveCommand),
     /// Something about an export or an import.

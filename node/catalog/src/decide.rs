@@ -18,6 +18,7 @@ mod absence;
 mod access_key;
 mod archive;
 mod balance;
+mod clock;
 mod due;
 mod indexes;
 mod job;
@@ -97,6 +98,7 @@ impl Catalog {
             Command::Scaling { table, command } => self.decide_scaling(table, command, now),
             Command::Weigh(partitions) => self.weigh(partitions),
             Command::PauseBalance(is_paused) => self.pause_balance(*is_paused),
+            Command::AcceptClockStep(step) => self.accept_clock_step(*step),
             Command::MarkChecked(name) => self.mark_checked(name),
             Command::SetThroughput(mode) => self.set_throughput(*mode),
             Command::Archive(command) => self.decide_archive(command, now),

@@ -87,6 +87,8 @@ impl FeatureLevel {
     pub const LOG_MARKS: Self = Self(15);
     /// A table of a restored cluster remembers the time to live that it is to get back.
     pub const PAUSED_EXPIRY: Self = Self(15);
+    /// A step of the clocks is held until the catalog accepts it.
+    pub const STEADY_TIME: Self = Self(15);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(16);
 

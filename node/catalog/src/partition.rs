@@ -1,11 +1,13 @@
 //! What the catalog says of a partition, and of itself.
 
 use bytes::Bytes;
+use stator_model::clock::ClockStep;
 use stator_model::{
     DescriptionVersion, Epoch, KeyRange, NodeId, PartitionId, ReplicaId, TableId, ThroughputMode,
 };
 
 use crate::FeatureLevel;
+use crate::LaterClaim;
 
 /// A partition as it stands: what requests are routed by. Immutable; a change is a new value.
 ///
@@ -173,5 +175,7 @@ pub struct Meta {
     /// See [`Catalog::unchecked_tables`](crate::Catalog::unchecked_tables). Some may be deleted since.
     pub unchecked_tables: Vec<TableId>,
     /// See [`Catalog::later_claims`](crate::Catalog::later_claims).
-    pub later_claims: Vec<crate::LaterClaim>,
+    pub later_claims: Vec<LaterClaim>,
+    /// See [`Catalog::clock_steps`](crate::Catalog::clock_steps).
+    pub clock_steps: Vec<ClockStep>,
 }

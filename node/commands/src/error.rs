@@ -4,7 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use stator_admin::api::Id;
-use stator_admin::cluster_restore::UnknownTable;
+use stator_admin::cluster_restore::BadChoice;
 use stator_admin_client::Error as RequestError;
 use stator_catalog::AccessKeyError;
 use stator_model::PartitionId;
@@ -50,7 +50,7 @@ pub(super) enum Error {
         "the object store has no table of cluster {0}: `{program} admin archive list` shows what it has", program = program())]
     NoCluster(String),
     #[error("{0}: `{program} admin archive list` shows its tables", program = program())]
-    UnknownTable(#[from] UnknownTable),
+    BadChoice(#[from] BadChoice),
     #[error("there is no node {0:?}: `{program} admin nodes` lists them", program = program())]
     NoNode(String),
     #[error(

@@ -106,6 +106,10 @@ impl AdminCli {
                 self.client.command(Command::PauseBalance(*pause)).await?;
                 self.done(|| format!("balancing {}", if *pause { "is paused" } else { "goes on" }));
             }
+            AdminCommand::Clock(options::ClockCommand::Accept) => {
+                self.client.command(Command::AcceptClock).await?;
+                self.done(|| "the cluster goes by the time that its clocks show".to_owned());
+            }
             AdminCommand::Nodes => {
                 let nodes = self.client.nodes().await?;
                 self.show(&nodes, || show::nodes(&nodes.nodes, system::now()));

@@ -48,6 +48,9 @@ pub enum AdminCommand {
         #[arg(long)]
         resume: bool,
     },
+    /// Accept a step of the clocks
+    #[command(subcommand)]
+    Clock(ClockCommand),
     /// List the nodes
     Nodes,
     /// List the tables, their owners, and to when they can be restored
@@ -187,4 +190,13 @@ pub enum AdminCommand {
         #[arg(long, value_name = "REGION")]
         detach: Option<String>,
     },
+}
+
+/// The commands about clocks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Subcommand)]
+pub enum ClockCommand {
+    /// Take the time that the clocks show, without waiting
+    ///
+    /// If they are ahead, items expire and backups are deleted early, and timestamps stay ahead. Check the clocks first.
+    Accept,
 }

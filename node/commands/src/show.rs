@@ -1,8 +1,8 @@
 //! Formats answers for people.
 
 use stator_admin::api::{
-    Id, Node, NodeState, Owner, Partition, ReplicaChange, SlowRequest, SlowStep, Status, Table,
-    Usage,
+    Clocks, Id, Node, NodeState, Owner, Partition, ReplicaChange, SlowRequest, SlowStep, Status,
+    Table, Usage,
 };
 use stator_model::{NodeId, UnixMillis};
 
@@ -52,6 +52,7 @@ pub(super) fn status(
     let full = nodes.iter().filter(|node| node.disk_full);
     rows.extend(full.map(|node| ("  disk nearly full", name(nodes, node.id))));
     rows.extend(nodes.iter().flat_map(Node::trouble_lines).map(|line| ("  trouble", line)));
+    rows.extend(clocks(status, nodes).into_iter().map(|line| ("  clock", line)));
     rows.extend(failing.into_iter().map(|task| ("  failing task", task)));
     rows.extend(unchecked(status).map(|tables| ("unchecked tables", tables)));
     if !status.paused_expiry.is_empty() {
@@ -68,6 +69,37 @@ pub(super) fn status(
         ("  changing", counts.changing.to_string()),
     ]);
     table(rows.into_iter().map(|(what, value)| vec![what.to_owned(), value]).collect())
+}
+
+/// What is wrong with the clocks, a line each.
+pub fn clocks(status: &Status, nodes: &[Node]) -> Vec<String> {
+    let Clocks { step_millis, timestamps_ahead_until, wrong } = &status.clocks;
+    let offset = |millis: i64| {
+        // Messages take their time.
+        let length = match millis.unsigned_abs() + 1_000 {
+            short @ ..120_000 => format!("{}s", short / 1_000),
+            long => passed(0, UnixMillis(long)),
+        };
+        format!("{length} {}", if millis > 0 { "ahead" } else { "behind" })
+    };
+    let wrong = wrong.iter().map(|it| {
+        format!(
+            "{} is {}: correct the clock of its host",
+            name(nodes, it.node),
+            offset(it.ahead_millis)
+        )
+    });
+    let step = step_millis.map(|by| {
+        let (by, program) = (offset(by), program());
+        format!("the clocks are {by} of steady time, and that step is held; if they are right: `{program} admin clock accept`")
+    });
+    let ahead = timestamps_ahead_until.map(|until| {
+        format!(
+            "timestamps are ahead until {}: no second before that can be restored",
+            UnixMillis(until)
+        )
+    });
+    wrong.chain(step).chain(ahead).collect()
 }
 
 /// The unchecked tables and what to do about them, if there are any.

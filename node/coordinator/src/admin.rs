@@ -152,6 +152,13 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
                 return not_leader(here, None);
             }
             Err(IndirectCommand::Replace(replace)) => replace::command(here, replace).await,
+            Err(IndirectCommand::AcceptClock) => match crate::tasks::clock::pending_step(here) {
+                Some(step) => Ok(CatalogCommand::AcceptClockStep(step)),
+                None if crate::base::catalog::leads_catalog(here, deadline).await => {
+                    return orders::decided(here);
+                }
+                None => return not_leader(here, None),
+            },
             Err(IndirectCommand::Lead(lead)) => return hand_over(here, lead, deadline).await,
             Err(IndirectCommand::Split(split)) => return split::in_half(here, split).await,
         },

@@ -40,6 +40,7 @@ use futures_util::future::select;
 use stator_model::{DEFAULT_STORE, PartitionId, TableId};
 use stator_replica::Published;
 
+pub(crate) use self::claims::store_time;
 pub use self::housekeeping::{keep_house, needs};
 pub(crate) use self::inventory::inventory;
 pub use self::load::{is_indexed, load};
@@ -49,7 +50,7 @@ pub use self::probe::probe;
 pub(crate) use self::promises::{promised_tables, promises};
 pub use self::question::answer;
 pub use self::source::{Source, Unrestorable, Wanted, find, lost};
-pub(crate) use self::source::{by_id, described, recorded};
+pub(crate) use self::source::{by_id, check_clear, described, own_unclear, recorded};
 pub use self::state::Archives;
 pub use self::status::{Behind, Freshness, Window, window};
 pub(crate) use self::stores::keep_keys;

@@ -145,6 +145,9 @@ fn unrestorable(
         {
             ApiError::invalid_restore_time(origin.not_restored(why, service))
         }
+        Unrestorable::Unclear { .. } => {
+            ApiError::invalid_restore_time(origin.not_restored(why, service))
+        }
         Unrestorable::Archive(_)
         | Unrestorable::Store(_)
         | Unrestorable::NotArchived { .. }

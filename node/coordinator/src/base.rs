@@ -31,5 +31,5 @@ pub mod throughput;
 pub(crate) mod unfinished;
 
 pub(crate) use self::backoff::Backoff;
-pub(crate) use self::local::{agreed, leads};
+pub(crate) use self::local::{aging_time, leads};
 pub(crate) use self::room::{quorum_has_room, room_or_handover};

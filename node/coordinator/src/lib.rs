@@ -46,7 +46,7 @@ pub use base::calls::{Call, Calls};
 pub use base::environment::{Environment, Lost, Rpc, within};
 pub use base::known::Known;
 pub use base::leader::{LeaderAnswer, ask_leader, leader_of, members};
-pub use base::local::{agreed, committed, replica};
+pub use base::local::{committed, replica};
 pub(crate) use base::local::{look_up, submit};
 pub use base::observation::{Observation, SplitCause};
 pub use base::settings::{

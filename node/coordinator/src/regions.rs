@@ -28,11 +28,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use stator_catalog::FeatureLevel;
-use stator_model::{NodeId, PartitionId, RemoteCluster};
+use stator_model::{NodeId, PartitionId, RemoteCluster, UnixMillis};
 use stator_replica::Published;
 
 pub(crate) use self::members::{set_members, update_replicas};
-use self::message::{Answer, Asked, Inquiry, Request, open, seal};
+use self::message::{Answer, Asked, Inquiry, Request, Verdict, open, seal};
 pub(crate) use self::progress::progress;
 pub(crate) use self::protection::check_removal;
 pub use self::state::{Backlog, Regions};
@@ -65,6 +65,7 @@ pub async fn answer(here: &impl Environment, from: &RemoteCluster, bytes: Bytes)
         Some(Asked::Probe(name)) => exchange::probe(here, &name).await,
         Some(Asked::Exchange(record)) => exchange::take(here, &from.region, record).await,
         Some(Asked::Shipment(shipment)) => merge::take(here, &from.region, shipment).await,
+        Some(Asked::Time(_)) => Answer::done(here.wall().0.to_be_bytes().to_vec().into()),
         None => Answer::refused("it does not understand the request: upgrade it"),
     })
 }
@@ -90,6 +91,20 @@ pub async fn answer_node(here: &impl Environment, from: NodeId, bytes: Bytes) ->
 /// Why not.
 pub(crate) async fn reach(here: &impl Environment, region: &str) -> Result<(), String> {
     ask(here, region, Asked::Probe(String::new()), ANSWER_TIME).await.map(drop)
+}
+
+/// The latest steady time of the regions that answer.
+pub(crate) async fn time(here: &impl Environment) -> Option<UnixMillis> {
+    let remotes: Vec<_> = here.view(|picture| picture.catalog.remote_clusters().cloned().collect());
+    let mut asked = Vec::new();
+    for remote in &remotes {
+        asked.push(ask(here, &remote.region, Asked::Time(true), ANSWER_TIME));
+    }
+    let time = |answer: Answer| {
+        let Some(Verdict::Done(bytes)) = answer.verdict else { return None };
+        Some(UnixMillis(u64::from_be_bytes(bytes[..].try_into().ok()?)))
+    };
+    here.all(asked).await.into_iter().flatten().filter_map(time).max()
 }
 
 /// Whether all nodes here can store what members say of their protection and their encryption.

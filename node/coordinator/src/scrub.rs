@@ -17,7 +17,7 @@ use stator_store::TableFile;
 use self::compare::Outcome;
 pub(crate) use self::question::healthy_replicas;
 pub use self::question::{answer, begin, progress};
-use crate::{Environment, Task, agreed};
+use crate::{Environment, Task};
 
 const HOURS_OF_WEEK: u64 = 7 * 24;
 const HOUR_MILLIS: u64 = 60 * 60 * 1_000;
@@ -61,7 +61,7 @@ impl Scope {
 
 /// Scrubs, for ever.
 pub(crate) async fn run(env: &impl Environment) {
-    let hour = || agreed(env).0 / HOUR_MILLIS;
+    let hour = || env.wall().0 / HOUR_MILLIS;
     let (mut done, mut undecided) = (hour(), BTreeSet::new());
     loop {
         env.sleep(env.settings().intervals.short()).await;

@@ -2,6 +2,7 @@
 //!
 //! What is wanted follows from the catalog and from what this node leads. So a task needs no handover: the next leader starts its own.
 
+pub mod clock;
 mod report;
 
 use std::collections::btree_map::Entry;
@@ -27,6 +28,7 @@ pub fn wanted(view: &Published, thread: Thread) -> Vec<Task> {
                 regions::tasks(view),
                 always,
                 Vec::from_iter(balance::task(view)),
+                Vec::from_iter(clock::task(view)),
                 Vec::from_iter(table_class::task(view)),
                 Vec::from_iter(vectors::task(view)),
                 Vec::from_iter(spread::task(view)),
@@ -58,6 +60,7 @@ async fn run(env: &impl Environment, task: Task) {
         Task::Restore(partition) => Box::pin(archive::restore::run(env, partition)).await,
         Task::Backup(id) => Box::pin(archive::backups::complete(env, id)).await,
         Task::Housekeeping => Box::pin(archive::housekeeping::run(env)).await,
+        Task::Clock => Box::pin(clock::run(env)).await,
         Task::Claims => Box::pin(archive::claims::run(env)).await,
         Task::DataKeys => Box::pin(archive::keep_keys(env)).await,
         Task::Inventory => Box::pin(archive::inventory::run(env)).await,

@@ -20,7 +20,7 @@ use stator_replica::{
 use self::backlog::Backlog;
 use self::relief::Relief;
 pub use self::relief::relief_of;
-use crate::base::agreed;
+use crate::base::aging_time;
 use crate::{Environment, Observation, replica};
 
 /// How often partitions are looked at that have more to do than is done at one time.
@@ -107,7 +107,10 @@ fn purge_tables(here: &impl Environment) {
     if replica(here, PartitionId::CATALOG).is_none_or(|catalog| !catalog.is_serving()) {
         return;
     }
-    let (catalog, now) = (here.view(|picture| Arc::clone(&picture.catalog)), agreed(here));
+    let (catalog, now) = (
+        here.view(|picture| Arc::clone(&picture.catalog)),
+        aging_time(here, here.settings().changes_kept),
+    );
     for table in catalog.deleted_tables() {
         if end_of_remains(here, table).is_some_and(|end| end <= now) {
             let (command, responder) = (Command::PurgeTable(table.id), Box::new(drop));
@@ -149,9 +152,10 @@ async fn take_step(
     relief: Option<u64>,
 ) -> bool {
     let (engine, settings) = (here.engine(), here.settings());
-    // IMPORTANT: by the clock that counts for timestamps. The core does nothing before its time.
-    let at = here.view(|picture| picture.ahead.agreed(here.wall()));
-    let until = Timestamp::ZERO.after(UnixMillis(at.0.saturating_sub(kept_millis(here))));
+    // IMPORTANT: the core does nothing before this time.
+    let at = here.wall();
+    let aged = aging_time(here, settings.changes_kept);
+    let until = Timestamp::ZERO.after(UnixMillis(aged.0.saturating_sub(kept_millis(here))));
     let outdated = outdated(engine, handle, table, (until, at), most);
     if matches!(outdated, Ok(Some(_))) {
         here.note(Observation::ChangesOutdated(until));

@@ -27,6 +27,7 @@ macro_rules! planted {
 pub mod archive;
 pub mod binary;
 mod build;
+pub mod clock;
 pub mod definition;
 pub mod global_index;
 pub mod history;

@@ -70,6 +70,8 @@ defects! {
     ForgottenTooEarly,
     /// What has had its time is looked for by the node's own clock, whatever others show.
     OwnClockBelieved,
+    /// A step of most clocks is believed at once.
+    StepBelieved,
 
     // Global indexes.
     /// The entry of an item that moves or goes stays where it was.

@@ -26,6 +26,7 @@ mod reports;
 mod snapshots;
 mod splits;
 pub(crate) mod start;
+mod steady;
 mod tablets;
 mod to_compare;
 
@@ -34,7 +35,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stator_catalog::{FeatureLevel, NodeState};
-use stator_model::{DescriptionVersion, Epoch, NodeId, PartitionId, TabletId, planted};
+use stator_model::{DescriptionVersion, Epoch, NodeId, PartitionId, TabletId, UnixMillis, planted};
 
 use crate::apply::{Applied, ApplyTask};
 use crate::clear::Clearing;
@@ -44,7 +45,7 @@ use crate::health::Monitor;
 use crate::machine::{ChangeLimits, Fate, Machine};
 use crate::message::{PeerBatches, PeerMessage};
 
-pub use self::clocks::Ahead;
+pub use self::clocks::{HeldStep, SharedClock, Steps};
 pub(crate) use self::to_compare::ToCompare;
 use clocks::Clocks;
 use deferral::Deferral;
@@ -130,7 +131,7 @@ impl Core {
                 self.log.release(self.replicas.durable(durable));
                 self.to_compare.add_all();
             }
-            Event::Stop => {}
+            Event::LookAtClock | Event::Stop => {}
         }
     }
 
@@ -142,6 +143,7 @@ impl Core {
     pub fn flush(&mut self, now: Now) -> Result<Output, Error> {
         let (ticked, given) = (self.replicas.ticked(), now);
         let now = if planted!(LeaseByStoppedClock) { Now { running: ticked, ..now } } else { now };
+        let steady = self.clocks.steady(now, self.replicas.catalog().map(|it| it.catalog()));
         if self.log.has_room() {
             self.open_children(now.running)?;
             // In the same flush: perhaps no other event comes that would lead to one.
@@ -152,16 +154,22 @@ impl Core {
             if !to_compare.is_empty() {
                 self.reconcile(&to_compare, now.running)?;
             }
-            self.output.log = self.collect(now)?;
+            self.output.log = self.collect(now, steady)?;
             self.output.send = std::mem::take(&mut self.to_peers).close(now.wall);
         }
         self.deferral.sift(&mut self.output.send, &self.replicas, given);
         if let Some(greeted) = self.greeted.take() {
-            self.report_health(greeted, given);
+            self.clocks.find_wrong(given);
+            self.report_health(greeted, Now { wall: steady, ..given });
         }
         self.output.publish =
             self.picture.publish(&self.replicas, &self.neighbours, &self.clocks, &self.health);
         Ok(std::mem::take(&mut self.output))
+    }
+
+    /// How other threads get the time.
+    pub fn clock(&self) -> Arc<SharedClock> {
+        self.clocks.shared()
     }
 
     /// Whether to flush again soon, though no event may come: commands wait that are large or take long to evaluate, and other groups
@@ -226,7 +234,7 @@ impl Core {
         if received.has_other_room {
             self.picture.changed();
         }
-        self.clocks.note(from, message.wall, at);
+        self.clocks.note(from, (message.wall, message.steady), at);
         for heartbeat in message.heartbeats {
             self.incoming(from, at, heartbeat.group, Incoming::Heartbeat(heartbeat));
         }
@@ -396,7 +404,7 @@ impl Core {
     }
 
     /// Evaluates, proposes and collects the Readys of every active group into one log task.
-    fn collect(&mut self, now: Now) -> Result<Option<LogTask>, Error> {
+    fn collect(&mut self, now: Now, steady: UnixMillis) -> Result<Option<LogTask>, Error> {
         let (checkpoint, records) = self.log.begin(&self.replicas);
         let mut after_sync = PeerBatches::default();
         let mut outbox = Outbox {
@@ -411,13 +419,13 @@ impl Core {
         let (active, first) = self.replicas.begin_turns();
         self.gathering.decide(&self.replicas, &active, now.running);
         let mut room = PROPOSED;
-        let agreed = Now { wall: self.clocks.agreed(now), ..now };
+        let dated = Now { wall: steady, ..now };
         for partition in active.range(first..).chain(active.range(..first)) {
             let Some((replica, turns)) = self.replicas.take_turn(*partition) else { continue };
             let had_room = room > 0;
             replica.machine.begin_turn();
             if self.gathering.admit(*partition, replica, now.running)
-                && let Err(fault) = replica.propose(agreed, &mut room)
+                && let Err(fault) = replica.propose(dated, &mut room)
             {
                 self.output.refused.push(Refused { from: self.node, partition: *partition, fault });
             }

@@ -16,7 +16,7 @@ use stator_protocol::ApiError;
 
 use crate::apply::{Applied, ApplyTask};
 use crate::clear::Clearing;
-use crate::core::Ahead;
+use crate::core::SharedClock;
 use crate::entry::Effect;
 use crate::feed::FeedRequest;
 use crate::group::{LeaderChange, Refused, Restored};
@@ -262,6 +262,8 @@ pub enum Event {
     Applied(Applied),
     /// The store has synced all that was applied when this was looked up: see [`Published::applied`].
     Durable(AppliedIndexes),
+    /// The clock may have made a step. The next flush finds out.
+    LookAtClock,
     /// The node stops: what drives the core ends with this event.
     Stop,
 }
@@ -312,8 +314,8 @@ pub struct Published {
     pub ready: bool,
     /// Other nodes that have no room for new data.
     pub full: Vec<NodeId>,
-    /// By how much this node's clock is ahead. The value inside is kept up to date.
-    pub ahead: Arc<Ahead>,
+    /// The agreed and the steady time. The values inside are kept up to date.
+    pub clock: Arc<SharedClock>,
     /// What is wrong with this node and the others. Likewise.
     pub health: Arc<Health>,
 }

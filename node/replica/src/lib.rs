@@ -60,7 +60,7 @@ pub use apply::{
 };
 pub use clear::Clearing;
 use core::start;
-pub use core::{Ahead, Core};
+pub use core::{Core, HeldStep, SharedClock, Steps};
 pub use entry::{Effect, EntryError, LONGEST_ENTRY, WriteSet};
 pub use event::{
     Answer, AppliedIndexes, CatalogAnswer, CatalogRequest, CatalogResponder, DiskRoom, Event,

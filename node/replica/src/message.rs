@@ -77,6 +77,9 @@ pub struct PeerMessage {
     /// With a greeting, or in its place while the sender's log takes nothing.
     #[prost(message, optional, boxed, tag = "14")]
     pub health: Option<Box<HealthMessage>>,
+    /// With a greeting: the steady time of the sender, like `wall`.
+    #[prost(uint64, tag = "15")]
+    pub steady: u64,
 }
 
 /// "I lead what was split off this partition in this epoch."
@@ -411,6 +414,7 @@ mod tests {
         let entry =
             AppendedEntry { term: 5, data: Bytes::from_static(b"x"), changes_members: true };
         PeerMessage {
+            steady: 0,
             heartbeats: vec![Heartbeat {
                 group: 1,
                 to: 2,

@@ -10,7 +10,7 @@ use std::time::Duration;
 use stator_admin::api::{Failure, Reset};
 use stator_catalog::AccessKey;
 use stator_coordinator::{indexes, transactions};
-use stator_model::{RemoteCluster, TableId, TableStatus};
+use stator_model::{RemoteCluster, TableId, TableStatus, UnixMillis};
 use stator_operation::{BackupChange, ItemRequest, Reply, Request, TableReference};
 use stator_protocol::ApiError;
 
@@ -180,6 +180,14 @@ impl Service for AtOnce {
 
     fn unable(&self) -> Option<String> {
         self.node.unable()
+    }
+
+    fn agreed(&self, wall: UnixMillis) -> UnixMillis {
+        self.node.agreed(wall)
+    }
+
+    fn steady(&self) -> UnixMillis {
+        self.node.steady()
     }
 
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>> {

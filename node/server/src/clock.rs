@@ -12,6 +12,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use rustix::time::{ClockId, clock_gettime};
 use stator_model::UnixMillis;
+use stator_replica::{Now, SharedClock};
 
 /// Goes on while the machine sleeps.
 #[cfg(all(target_os = "linux", not(portable)))]
@@ -26,6 +27,11 @@ const SLEEPLESS: ClockId = ClockId::Monotonic;
 pub fn wall() -> UnixMillis {
     let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or(Duration::ZERO);
     UnixMillis(u64::try_from(since_epoch.as_millis()).unwrap_or(u64::MAX))
+}
+
+/// The time by which a node with this clock gives timestamps.
+pub fn steady(clock: &SharedClock) -> UnixMillis {
+    clock.steady(Now { wall: wall(), running: running() })
 }
 
 /// Time since the process first asked, on a clock that only moves forwards, and does so while the machine

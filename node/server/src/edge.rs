@@ -38,6 +38,7 @@ use stator_admin::api::{Failure, Reset};
 use stator_catalog::AccessKey;
 pub use stator_coordinator::items::Sent;
 use stator_model::RemoteCluster;
+use stator_model::UnixMillis;
 use stator_operation::{Reply, Request, ServiceInfo, TableKeys};
 use stator_policy::DEFAULT_ACCOUNT;
 use stator_protocol::ApiError;
@@ -119,6 +120,16 @@ pub trait Service: Send + Sync + 'static {
     /// Why clients should go to another node, if they should.
     fn unable(&self) -> Option<String>;
 
+    /// The time that the nodes agree on, when the clock here shows `wall`.
+    fn agreed(&self, wall: UnixMillis) -> UnixMillis {
+        wall
+    }
+
+    /// The time by which timestamps are given.
+    fn steady(&self) -> UnixMillis {
+        crate::clock::wall()
+    }
+
     /// The access key of this id, if there is one now.
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>>;
 
@@ -154,6 +165,14 @@ impl<S: Service> Service for Arc<S> {
 
     fn unable(&self) -> Option<String> {
         S::unable(self)
+    }
+
+    fn agreed(&self, wall: UnixMillis) -> UnixMillis {
+        S::agreed(self, wall)
+    }
+
+    fn steady(&self) -> UnixMillis {
+        S::steady(self)
     }
 
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>> {

@@ -27,6 +27,7 @@ mod regions;
 mod report;
 mod request;
 mod space;
+mod steady_time;
 mod stopped;
 mod threads;
 
@@ -46,7 +47,7 @@ use stator_model::lives::LogProgress;
 use stator_model::{NodeId, PartitionId, ReplicaId, STREAM_KEPT_MILLIS};
 use stator_operation::transfer::SHORTEST_PERIOD;
 use stator_operation::{ServiceInfo, TableReference};
-use stator_replica::{Event, Forming, STALENESS, StartError};
+use stator_replica::{Event, Forming, STALENESS, SharedClock, StartError};
 use stator_store::Engine;
 
 use self::ask::Others;
@@ -155,6 +156,7 @@ pub struct Node {
     executor: Executor,
     events: Sender<Event>,
     picture: Arc<Picture>,
+    clock: Arc<SharedClock>,
     engine: Arc<dyn Engine>,
     service: ServiceInfo,
     owners: Owners,
@@ -273,12 +275,18 @@ impl Node {
         let (_incoming, held) = Incoming::new();
         let peers = Outgoing::new(None, metrics.replica.clone());
         let id = (identity.node, Arc::clone(&disk.progress));
-        let parts = disk.start(forming, (Vec::new(), None), (peers, held), Default::default())?;
+        let parts = disk.start(
+            forming,
+            (Vec::new(), None),
+            (peers, held),
+            Default::default(),
+            options.purpose,
+        )?;
         let path = dir.as_ref().map(DataDir::path);
         let (node, threads) = Self::run(id, (parts, executor), path, options.service, &metrics)?;
         let settings = options.purpose.applied_to(node.settings);
         let (events, node) = (node.events.clone(), Arc::new(Self { settings, ..node }));
-        let background = Background::start(&node)?;
+        let background = Background::start(&node, None)?;
         Ok((node, Running { events, threads, background, links: None, _dir: dir }))
     }
 
@@ -291,6 +299,7 @@ impl Node {
         metrics: &NodeMetrics,
     ) -> Result<(Self, Threads), Error> {
         let engine = Arc::clone(&parts.engine);
+        let clock = parts.core.clock();
         let keeps_streams = parts.core.change_limits().shards.keeps_when_full;
         let encryption = parts.cipher.as_ref().map(|cipher| Arc::clone(&cipher.encryption));
         if let Some(encryption) = &encryption {
@@ -333,6 +342,7 @@ impl Node {
             dialler: OnceLock::new(),
             events,
             picture,
+            clock,
             engine,
             service,
             owners: Owners::default(),

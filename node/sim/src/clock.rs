@@ -60,6 +60,11 @@ impl Clock {
         self.since.saturating_add(left.div_ceil(self.rate))
     }
 
+    /// Sets the clock of the world to the true time.
+    pub const fn set_right(&mut self) {
+        self.wall = Self::exact().wall;
+    }
+
     /// Sets the clock of the world forward, or back.
     pub fn jump(&mut self, millis: u64, forward: bool) {
         let (ahead, back) = if forward { (millis, 0) } else { (0, millis) };

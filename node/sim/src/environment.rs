@@ -17,9 +17,10 @@ use stator_archive::{Bucket, BucketError, Scratch};
 use stator_catalog::balance::Disk;
 use stator_coordinator::{Calls, Environment, Lost, Observation, Rpc, Settings, Shared, within};
 use stator_log::Log;
-use stator_model::lives::LogProgress;
+use stator_model::lives::{Life, Lives, LogProgress};
 use stator_model::{
-    DEFAULT_STORE, NodeId, ObjectStore, PartitionId, RemoteCluster, TableId, Timestamp, UnixMillis,
+    DEFAULT_STORE, NodeId, ObjectStore, PartitionId, RemoteCluster, StartNumber, TableId,
+    Timestamp, UnixMillis,
 };
 use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
@@ -170,13 +171,17 @@ impl Surroundings {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Has the log record the life of this process.
+    /// Has the log record the life of this process, if there is an archive: nothing else here is a witness.
     ///
     /// # Errors
     /// If the disk fails.
-    pub fn begin_life(&self, log: &mut Log) -> Result<(), stator_log::Error> {
+    pub fn begin_life(&self, log: &mut Log, start: StartNumber) -> Result<(), stator_log::Error> {
         let id = self.lock().random.clone().secret();
-        let progress = log.begin_life(id)?;
+        let unrecorded = Lives::new(Vec::new(), Life { start, id, began_at: 0 });
+        let progress = match self.stores {
+            Some(_) => log.begin_life(id)?,
+            None => Arc::new(LogProgress::new(unrecorded, 0)),
+        };
         self.lock().log_progress = Some(progress);
         Ok(())
     }
@@ -289,6 +294,11 @@ impl Environment for Surroundings {
     }
 
     fn wall(&self) -> UnixMillis {
+        let inner = self.lock();
+        inner.picture.clock.steady(inner.now)
+    }
+
+    fn system_time(&self) -> UnixMillis {
         self.lock().now.wall
     }
 

@@ -233,6 +233,7 @@ impl Pace {
             | Listed::Upload(_)
             | Listed::Housekeeping
             | Listed::Claims
+            | Listed::Clock
             | Listed::DataKeys
             | Listed::Inventory
             | Listed::MergePacks

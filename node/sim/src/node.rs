@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use stator_catalog::{Addresses, FeatureRange, NewNode};
 use stator_log::{LogDir, LogId, MemoryDir};
-use stator_model::{NodeId, ReplicaId, StartNumber};
-use stator_replica::{Forming, Limits, Now};
+use stator_model::{NodeId, ReplicaId, StartNumber, UnixMillis};
+use stator_replica::{Forming, Limits, Now, Steps};
 use stator_store::{KEYSPACES, MemoryEngine, Pressure};
 
 use crate::clock::Clock;
@@ -53,6 +53,8 @@ pub struct Node {
     pub starts_at: u64,
     /// How much each of its threads gets to do.
     pub pace: [u64; Actor::ALL.len()],
+    /// Its steady time when its last process ended.
+    noted: Option<UnixMillis>,
     identity: Option<LogId>,
     new_id: [u8; 16],
     has_peers: bool,
@@ -91,6 +93,7 @@ impl Node {
             stopped_until: 0,
             starts_at: 0,
             pace: [1; Actor::ALL.len()],
+            noted: None,
             identity: None,
             new_id: random.secret(),
             has_peers,
@@ -115,6 +118,13 @@ impl Node {
     /// What its clocks show at `time`.
     pub fn now(&self, time: u64) -> Now {
         self.clock.now(time)
+    }
+
+    /// Its steady time. Until a process has shown one, that of the last.
+    pub fn steady(&self, time: u64) -> UnixMillis {
+        let shown = self.process.as_ref().filter(|it| it.picture.catalog.meta().is_some());
+        let steady = shown.map(|process| process.picture.clock.steady(self.now(time)));
+        steady.or(self.noted).unwrap_or(Clock::exact().now(time).wall)
     }
 
     /// Tells the tasks of its process how late it is.
@@ -160,6 +170,7 @@ impl Node {
             disk: self.disk.clone(),
             store,
             around,
+            steps: Steps::Held { wall: self.now(time).wall, noted: self.noted },
             expect: self.identity,
             new_id: self.new_id,
             forming: Forming { cluster, node: self.id, replica: ReplicaId::new(1) },
@@ -216,6 +227,7 @@ impl Node {
         time: u64,
         random: &mut Random,
     ) -> (Option<Process>, Vec<Job>) {
+        self.noted = self.process.is_some().then(|| self.steady(time)).or(self.noted);
         let process = self.process.take();
         let jobs = std::mem::take(&mut self.jobs);
         self.own.clear();

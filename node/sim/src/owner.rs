@@ -34,6 +34,8 @@ pub enum Wish {
     LatePuts(Vec<PutItem>),
     /// Nor this: the time for a round of housekeeping has come.
     Housekeeping,
+    /// `admin clock accept`.
+    AcceptClock,
     /// An export or an import begins, by a request with this body.
     Job(Operation, String),
 }
@@ -75,6 +77,7 @@ impl Wish {
             Self::LatePuts(puts) => format!("{} late puts", puts.len()),
             Self::Job(_, body) => body.clone(),
             Self::Housekeeping => "housekeeping".to_owned(),
+            Self::AcceptClock => "the time of the clocks".to_owned(),
         }
     }
 
@@ -109,6 +112,11 @@ impl Wish {
                 let _ = tables::change(here, request, Sent::new(operation, body.as_bytes())).await;
             }
             Self::Housekeeping => _ = archive::keep_house(here).await,
+            Self::AcceptClock => {
+                if let Some(step) = stator_coordinator::tasks::clock::pending_step(here) {
+                    let _ = propose(here, Command::AcceptClockStep(step)).await;
+                }
+            }
             Self::LatePuts(puts) => {
                 for put in puts {
                     let _ = archive::load(here, vec![put]).await;

@@ -87,6 +87,8 @@ pub struct Plan {
     pub repair_after: Option<u64>,
     /// Whether the wall clock jumps.
     pub clock_jumps: bool,
+    /// Whether most wall clocks are hours or months off for a while.
+    pub clock_steps: bool,
     /// How each life ends, if that is not to be drawn.
     pub steer: Option<Steer>,
     /// What tables and stores have beyond the usual.
@@ -312,6 +314,7 @@ impl Plan {
             features: Features::of(seed),
             is_racing: false,
             limps: false,
+            clock_steps: false,
             views: 0,
             archive: None,
             transactions: None,

@@ -17,7 +17,7 @@ use stator_model::{NodeId, PartitionId, ReplicaId, TabletId};
 use stator_replica::{
     AppliedIndexes, Applier, ApplyTask, ChangeLimits, Clearing, Core, Envelope, Event, Forming,
     LagLimits, Limits, LogTask, Now, Output, Published, ShardLimits, SnapshotInbox, SnapshotOrder,
-    Start, TICK,
+    Start, Steps, TICK,
 };
 use stator_store::Engine;
 
@@ -81,6 +81,8 @@ pub struct Machine {
     pub around: Arc<Surroundings>,
     /// The log that must be there; `None` until the node was formed.
     pub expect: Option<LogId>,
+    /// How it begins its steady time.
+    pub steps: Steps,
     /// The id of the log if one is created.
     pub new_id: [u8; 16],
     /// Which node it is of which cluster.
@@ -252,7 +254,7 @@ impl Process {
             Log::open(disk.clone(), options).map_err(|error| failed("open the log", &error))?;
         watch.recovered(&recovered)?;
         let (id, began) = (recovered.id, recovered.start);
-        around.begin_life(&mut log).map_err(|error| failed("record its life", &error))?;
+        around.begin_life(&mut log, began).map_err(|error| failed("record its life", &error))?;
         let has_peers = !nodes.is_empty() || joined.is_some();
         let log_is_long = log.kept_segments() > LONG_LOG && !has_peers;
         let start = Start {
@@ -268,6 +270,7 @@ impl Process {
             repair_after,
             longest_entry,
             changes: CHANGES,
+            steps: machine.steps,
             now,
             seed,
         };

@@ -60,6 +60,7 @@ fn traced(plan: &Plan, trace: Trace) -> Result<(Summary, Vec<String>), Box<Failu
         Some(_) => "crash_points",
         None if plan.is_contended && plan.nodes > 1 => "contended_clusters",
         None if plan.is_contended => "a_contended_node",
+        None if plan.clock_steps => "stepping_clusters",
         None if plan.limps => "limping_clusters",
         None if plan.is_racing => "racing_clusters",
         None if plan.triggers.is_some() => "triggering_clusters",

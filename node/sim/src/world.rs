@@ -23,6 +23,7 @@ mod put_back;
 mod region;
 mod rest;
 mod short;
+mod steps;
 mod summary;
 mod transactions;
 mod triggers;
@@ -204,12 +205,18 @@ impl<'a> World<'a> {
             return self.live_for(days).map(|()| self.summary);
         }
         if self.plan.limps { self.limp() } else { self.live() }?;
+        if self.plan.clock_steps {
+            self.set_clocks_right();
+        }
         for loss in [Some(Loss::Power), None] {
             self.rest()?;
             self.check_archive(loss.is_none())?;
             if let Some(loss) = loss {
                 (0..self.nodes.len()).for_each(|at| self.crash(at, loss));
             }
+        }
+        if self.plan.clock_steps && self.plan.seed.is_multiple_of(8) {
+            self.correct_clocks()?;
         }
         self.check_transactions()?;
         self.names.forget_refused(&mut self.history);
@@ -267,6 +274,7 @@ impl<'a> World<'a> {
             if self.plan.splits.is_some_and(|steps| self.random.chance(1, steps)) {
                 self.split();
             }
+            self.step_clocks()?;
             self.trouble_archive()?;
             self.ask_for_job();
             self.ail();

@@ -31,10 +31,10 @@ them, never a release. `make planted` arms one after the other and runs the simu
 
 The last column names the run and its seed: a single node, a cluster, nodes that are forming a cluster, the units of a
 table, clusters in several regions, or a cluster with sidecars.
-`archived` runs have archived tables, `busy` runs also exports, imports and all periodic tasks, `ailing` runs damage, scrubs and balancing, `triggering` runs triggers, `racing` runs little but writes and consistent reads of one item, `limping` runs one node that half works, `past` runs disks that are put back, `contended` runs little but transactions, and `plain` runs no transactions. A plain cluster also changes no class.
+`archived` runs have archived tables, `busy` runs also exports, imports and all periodic tasks, `ailing` runs damage, scrubs and balancing, `triggering` runs triggers, `racing` runs little but writes and consistent reads of one item, `limping` runs one node that half works, `past` runs disks that are put back, `stepping` runs clocks that are far off, `contended` runs little but transactions, and `plain` runs no transactions. A plain cluster also changes no class.
 `stopped` means that the node ended itself, by a check of its own, although nothing had failed; `panic` that an
 assertion in it did not hold; `replies` that a client got what cannot be; `forming` that there were two clusters, or
-none; `units` that a table got too many, or too few; `limping` that a fault was not named, or clients were not served; `past state` that such disks changed the archive. Every other check is explained in the file of its name in
+none; `units` that a table got too many, or too few; `limping` that a fault was not named, or clients were not served; `past state` that such disks changed the archive; `clock steps` that a node took a wrong time, or no right one. Every other check is explained in the file of its name in
 `node/sim/src/invariants`. `STATOR_REWRITE=1 make planted` writes this page.
 
 | defect | what is done wrong | found by | run |
@@ -61,13 +61,14 @@ enum World {
     RacingCluster,
     LimpingCluster,
     PastCluster,
+    SteppingCluster,
     Regions,
     Sidecars,
 }
 
 impl World {
     /// All of them; those first that take least.
-    const ALL: [Self; 19] = [
+    const ALL: [Self; 20] = [
         Self::Forming,
         Self::Units,
         Self::Node,
@@ -87,6 +88,7 @@ impl World {
         Self::Sidecars,
         Self::LimpingCluster,
         Self::PastCluster,
+        Self::SteppingCluster,
     ];
 
     const fn name(self) -> &'static str {
@@ -108,6 +110,7 @@ impl World {
             Self::RacingCluster => "racing-cluster",
             Self::LimpingCluster => "limping-cluster",
             Self::PastCluster => "past-cluster",
+            Self::SteppingCluster => "stepping-cluster",
             Self::Regions => "regions",
             Self::Sidecars => "sidecars",
         }
@@ -135,6 +138,7 @@ impl World {
             Self::RacingCluster => Some(Plan::racing_cluster(seed)),
             Self::LimpingCluster => Some(Plan::limping_cluster(seed)),
             Self::PastCluster => Some(Plan::past_cluster(seed)),
+            Self::SteppingCluster => Some(Plan::stepping_cluster(seed)),
         }
     }
 }

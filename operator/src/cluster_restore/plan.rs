@@ -1,7 +1,7 @@
 //! What a `ClusterRestore` shows before it begins, and whether it does. Pure.
 
 use stator_admin::api::{self, ArchivedState, Contents, Instants};
-use stator_admin::cluster_restore::{Goal, Plan, PlannedTable};
+use stator_admin::cluster_restore::{BadChoice, Goal, Plan, PlannedTable};
 use stator_model::UnixMillis;
 
 use crate::backups::{moment, number, time};
@@ -44,8 +44,9 @@ pub(super) fn draft(spec: &ClusterRestoreSpec, contents: &Contents) -> Result<Pl
             invalid("spec.restoreDateTime: is a time after 1970, such as 2026-11-20T10:00:00Z")
         })?)),
     };
-    Plan::new(contents, spec.tables.as_deref().unwrap_or_default(), goal).map_err(|unknown| {
-        invalid(&format!("spec.tables: {unknown}; a dry run without this field lists all"))
+    Plan::new(contents, spec.tables.as_deref().unwrap_or_default(), goal).map_err(|bad| match bad {
+        BadChoice::Table(_) => invalid(&format!("spec.tables: {bad}")),
+        BadChoice::Second(_) => invalid(&format!("spec.restoreDateTime: {bad}")),
     })
 }
 

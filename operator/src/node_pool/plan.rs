@@ -164,6 +164,7 @@ pub(super) const fn describe(command: Command) -> &'static str {
         | Command::Prefer(_)
         | Command::Unpin(_)
         | Command::PauseBalance(_)
+        | Command::AcceptClock
         | Command::Split(_) => "changes",
         Command::SetThroughput(_) => "enforces throughput as spec.throughput says",
         Command::RaiseLevel(_) => "writes from now on what nodes of an older version cannot read",

@@ -80,8 +80,15 @@ spec:
               releaseExpiry:
                 description: No item of a restored table expires until this is true.
                 type: boolean
+              restoreDateTime:
+                description: >-
+                  Restores the tables that there were at this second, as they were then. The last
+                  common instant if absent.
+                format: date-time
+                maxLength: 40
+                type: string
               tables:
-                description: The names of the tables; all if absent.
+                description: The names of the tables, which may be deleted ones; all others if absent.
                 items:
                   maxLength: 255
                   minLength: 3
@@ -269,7 +276,7 @@ spec:
         x-kubernetes-validations:
         - fieldPath: .spec
           message: "the restore has begun, and only acceptLoss and releaseExpiry can be changed: make another ClusterRestore"
-          rule: "!has(oldSelf.status) || !has(oldSelf.status.targetCluster) || (has(self.spec.cluster) && self.spec.cluster == oldSelf.spec.cluster && has(self.spec.objectStoreRef) == has(oldSelf.spec.objectStoreRef) && (!has(self.spec.objectStoreRef) || self.spec.objectStoreRef == oldSelf.spec.objectStoreRef) && has(self.spec.tables) == has(oldSelf.spec.tables) && (!has(self.spec.tables) || self.spec.tables == oldSelf.spec.tables) && (has(self.spec.latest) && self.spec.latest) == (has(oldSelf.spec.latest) && oldSelf.spec.latest) && !self.spec.?dryRun.orValue(false))"
+          rule: "!has(oldSelf.status) || !has(oldSelf.status.targetCluster) || (has(self.spec.cluster) && self.spec.cluster == oldSelf.spec.cluster && has(self.spec.objectStoreRef) == has(oldSelf.spec.objectStoreRef) && (!has(self.spec.objectStoreRef) || self.spec.objectStoreRef == oldSelf.spec.objectStoreRef) && has(self.spec.tables) == has(oldSelf.spec.tables) && (!has(self.spec.tables) || self.spec.tables == oldSelf.spec.tables) && has(self.spec.restoreDateTime) == has(oldSelf.spec.restoreDateTime) && (!has(self.spec.restoreDateTime) || self.spec.restoreDateTime == oldSelf.spec.restoreDateTime) && (has(self.spec.latest) && self.spec.latest) == (has(oldSelf.spec.latest) && oldSelf.spec.latest) && !self.spec.?dryRun.orValue(false))"
         - fieldPath: .spec.releaseExpiry
           message: "releaseExpiry cannot be taken back: disable the time to live of each table"
           rule: "!has(oldSelf.status) || !has(oldSelf.status.targetCluster) || self.spec.?releaseExpiry.orValue(false) || !oldSelf.spec.?releaseExpiry.orValue(false)"

@@ -36,6 +36,8 @@ pub(crate) enum Kind {
     DataKey,
     /// What a node has promised while its cluster formed. `dev` has none.
     Standing,
+    /// The steady time. `dev` has none.
+    Time,
     /// What a kill left of a file that was being written. Not always there.
     Leftover,
 }
@@ -82,6 +84,7 @@ pub(crate) fn kind(directory: &Path, path: &str, files: &[String]) -> Kind {
         ["IDENTITY"] => Kind::Identity,
         ["FORMING"] => Kind::Forming,
         ["STANDING"] => Kind::Standing,
+        ["TIME"] => Kind::Time,
         ["keys", _] => Kind::DataKey,
         ["log", "HORIZON"] => Kind::Horizon,
         ["log", "LIVES"] => Kind::Lives,

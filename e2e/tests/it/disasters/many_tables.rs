@@ -60,6 +60,7 @@ async fn tables_share_packs_until_each_has_its_hour_in_one() {
     let old = files(&shared, "");
     (0..cluster.size()).for_each(|at| cluster.site(at).set_clock_ahead(3 * 60 * 60));
     cluster.start_all_again().await;
+    cluster.admin(0, "clock accept").await;
     let are_gone = async || old.iter().all(|pack| !pack.exists()).then_some(());
     eventually("the shared packs to go", LIMIT * 5, are_gone).await;
     let checked = run(&cluster, "archive check").await;

@@ -32,9 +32,10 @@ enum Step {
     Restart,
     LetADayPass,
     PutDisksBack,
+    JumpTheClock,
 }
 
-const STEPS: [Step; 10] = [
+const STEPS: [Step; 11] = [
     Step::BackUp,
     Step::Rehearse,
     Step::LoseAllDisks,
@@ -45,6 +46,7 @@ const STEPS: [Step; 10] = [
     Step::Restart,
     Step::LetADayPass,
     Step::PutDisksBack,
+    Step::JumpTheClock,
 ];
 
 /// A backup, by the id of its cluster and its own.
@@ -158,6 +160,15 @@ impl World {
                 self.cluster.start_all_again().await;
                 until_past_state(&self.cluster).await;
                 self.begin_anew().await;
+            }
+            Step::JumpTheClock => {
+                self.cluster.kill_all().await;
+                let jump = self.cluster.site(0).let_clock_jump(400 * 24 * 3_600);
+                self.cluster.start_all_again().await;
+                jump.set(true);
+                self.back_up().await;
+                self.until_kept_in_order().await;
+                jump.set(false);
             }
             Step::ReuseTheId => self.reuse_the_id().await,
             Step::RemoveAnObject => {

@@ -47,7 +47,7 @@ fn everything() -> Value {
         "streamSpecification": {"streamEnabled": true, "streamViewType": "NEW_IMAGE"},
         "timeToLive": {"enabled": true, "attributeName": "expires"},
         "continuousBackups": {"pointInTimeRecoveryEnabled": true, "recoveryPeriodInDays": 7},
-        "contributorInsights": {"enabled": true},
+        "contributorInsights": "ENABLED",
         "partitioning": {"maxPartitionBytes": "2Gi"},
         "resourcePolicy": json!({"Version": "2012-10-17", "Statement": [deny]}).to_string(),
     })
@@ -67,6 +67,7 @@ async fn with_store(number: u64, configuration: &str, folder: &Path) -> Cluster 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_table_that_has_everything_is_whole_after_two_losses_and_what_it_loses_is_named() {
     let (folder, (_keys, encrypted)) = (tempfile::tempdir().unwrap(), keys());
+    let encrypted = encrypted.replace("shutdownDelaySeconds: 0\n", "");
     let mut first = with_store(1, &encrypted, folder.path()).await;
     let declared = json!({"object": "shop/orders", "spec": everything()});
     let (status, answer) = ask(first.address(0).ip(), "PUT /v1/tables/orders", &declared).await;

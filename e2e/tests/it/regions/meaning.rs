@@ -237,6 +237,22 @@ async fn operators_see_what_waits(world: &World) {
 
 #[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn another_region_confirms_a_clock_that_is_corrected() {
+    let mut world = World::start(&[1, 1], Security::Plain).await;
+    let tables = world.global_table::<2>("orders").await;
+    world[1].stop(0).await;
+    let jump = world[1].site(0).let_clock_jump(-3_600);
+    world[1].start_again(0).await;
+    jump.set(true);
+    world[1].admin(0, "clock accept").await;
+    jump.set(false);
+    // It waits there for as long as the step is held.
+    tables[0].put("item", "now").await;
+    until_both(&tables, &items(&[("item", "now")])).await;
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_of_a_region_whose_clock_is_ahead_wait_and_move_no_other_clock() {
     let mut world = World::start(&[1, 1], Security::Plain).await;
     let tables = world.global_table::<2>("orders").await;

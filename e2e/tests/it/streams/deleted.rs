@@ -198,8 +198,10 @@ async fn in_a_cluster_it_keeps_its_own_policy_and_goes_after_a_day_with_its_data
     // One is the node's own.
     until_all_report(&cluster, r#"stator_encryption_data_keys{key="cluster"} 3"#).await;
     cluster.kill_all().await;
-    cluster.site(0).set_clock_ahead(25 * 60 * 60);
+    let jump = cluster.site(0).let_clock_jump(25 * 60 * 60);
     cluster.start_all_again().await;
+    jump.set(true);
+    cluster.admin(0, "clock accept").await;
     until_all_report(&cluster, r#"stator_encryption_data_keys{key="cluster"} 2"#).await;
     assert_eq!(cluster.admin(0, "deleted-table list").await["tables"], json!([]));
     cluster.assert_sound();

@@ -30,6 +30,8 @@ pub enum Command {
     Unpin(Unpin),
     /// Pause balancing (`true`), or resume it. Repairs go on, and so do moves that have begun.
     PauseBalance(bool),
+    /// Accept the step of the clocks that is held, if one is.
+    AcceptClock,
     /// Split a partition in two, each with half of its bytes. They share its nodes at first, and are moved like any others.
     Split(Split),
     /// Let nodes write what is newer. There is no way back.

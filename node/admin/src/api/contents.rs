@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 use stator_model::Timestamp;
 
-use super::Backup;
+use super::{Backup, Period};
 
 /// The clusters that have written to a store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,6 +46,16 @@ pub struct Inventory {
     /// Whether its nodes encrypted their disks.
     #[serde(default)]
     pub is_encrypted: bool,
+    /// The times that its timestamps cannot tell apart, for its clocks made a step.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unclear: Vec<Period>,
+}
+
+impl Period {
+    /// Whether the state at the beginning of a millisecond is unclear, if that of this period is.
+    pub const fn blurs(&self, moment: u64) -> bool {
+        self.from < moment && moment <= self.to
+    }
 }
 
 /// A table that a cluster had.

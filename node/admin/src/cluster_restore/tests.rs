@@ -96,7 +96,7 @@ fn other_tables_come_from_their_last_good_backup_or_are_named_as_lost() {
     let chosen = Plan::new(&contents, &["deleted".to_owned()], Goal::CommonInstant).unwrap();
     assert_eq!(states(&chosen), [("deleted", ArchivedState::Latest)]);
     let unknown = Plan::new(&contents, &["other".to_owned()], Goal::Latest);
-    assert_eq!(unknown, Err(UnknownTable("other".to_owned())));
+    assert_eq!(unknown, Err(BadChoice::Table("other".to_owned())));
 }
 
 fn inventory(tables: &[&ArchivedTable]) -> Option<Inventory> {

@@ -33,6 +33,7 @@ fn answers_are_this_json() {
         possible_level: 3,
         unchecked_tables: Vec::new(),
         paused_expiry: Vec::new(),
+        clocks: Default::default(),
         throughput: Throughput::Enforce,
         catalog_leader: None,
         partitions: Counts { total: 4, under_replicated: 3, without_leader: 2, changing: 1 },

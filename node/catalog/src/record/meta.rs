@@ -1,7 +1,8 @@
 //! The record of the catalog itself.
 
 use bytes::Bytes;
-use stator_model::{NodeId, PartitionId, ReplicaId, TableId, ThroughputMode};
+use stator_model::clock::ClockStep;
+use stator_model::{NodeId, PartitionId, ReplicaId, TableId, ThroughputMode, UnixMillis};
 
 use super::{array, open, parse, seal};
 use crate::{Error, FeatureLevel, FeatureRange, LaterClaim, Meta, RecordKind};
@@ -66,6 +67,20 @@ mod v2 {
         /// Likewise.
         #[prost(message, repeated, tag = "11")]
         pub(super) later_claims: Vec<LaterClaim>,
+        /// Likewise.
+        #[prost(message, repeated, tag = "12")]
+        pub(super) clock_steps: Vec<ClockStep>,
+    }
+
+    /// Unix milliseconds.
+    #[derive(Clone, Copy, PartialEq, prost::Message)]
+    pub(super) struct ClockStep {
+        #[prost(uint64, tag = "1")]
+        pub(super) began: u64,
+        #[prost(uint64, tag = "2")]
+        pub(super) from: u64,
+        #[prost(uint64, tag = "3")]
+        pub(super) to: u64,
     }
 
     #[derive(Clone, PartialEq, prost::Message)]
@@ -96,6 +111,7 @@ impl From<v1::Meta> for v2::Meta {
             is_balance_paused: false,
             unchecked_tables: Vec::new(),
             later_claims: Vec::new(),
+            clock_steps: Vec::new(),
         }
     }
 }
@@ -123,7 +139,9 @@ pub(crate) fn encode(meta: &Meta) -> Bytes {
         node: claim.node.get(),
         life: Bytes::copy_from_slice(&claim.life),
     };
+    let step = |it: &ClockStep| v2::ClockStep { began: it.began.0, from: it.from.0, to: it.to.0 };
     let message = v2::Meta {
+        clock_steps: meta.clock_steps.iter().map(step).collect(),
         later_claims: meta.later_claims.iter().map(claim).collect(),
         format,
         cluster,
@@ -182,7 +200,13 @@ impl TryFrom<v2::Meta> for Meta {
             let life = array(KIND, "later claim", &claim.life)?;
             Ok(LaterClaim { node: NodeId::new(claim.node), life })
         };
+        let step = |it: &v2::ClockStep| ClockStep {
+            began: UnixMillis(it.began),
+            from: UnixMillis(it.from),
+            to: UnixMillis(it.to),
+        };
         Ok(Self {
+            clock_steps: message.clock_steps.iter().map(step).collect(),
             later_claims: message.later_claims.iter().map(claim).collect::<Result<_, Error>>()?,
             unchecked_tables: message
                 .unchecked_tables
@@ -210,7 +234,7 @@ impl TryFrom<v2::Meta> for Meta {
 mod tests {
     use stator_model::{NodeId, PartitionId, ReplicaId};
 
-    use super::{TableId, ThroughputMode, decode, encode};
+    use super::{ClockStep, TableId, ThroughputMode, UnixMillis, decode, encode};
     use crate::{Error, FeatureLevel, LaterClaim, Meta, RecordKind};
 
     #[test]
@@ -226,6 +250,7 @@ mod tests {
             is_balance_paused: false,
             unchecked_tables: Vec::new(),
             later_claims: Vec::new(),
+            clock_steps: Vec::new(),
         };
         let strict = Meta {
             level: FeatureLevel::THROUGHPUT,
@@ -248,6 +273,14 @@ mod tests {
         let past = Meta { level: FeatureLevel::LOG_MARKS, later_claims, ..meta.clone() };
         assert!(encode(&past).ends_with(b"\x38\x02\x5a\x14\x08\x03\x12\x10fedcba9876543210"));
         assert_eq!(decode(&encode(&past)), Ok(past));
+        let [began, from, to] = [1, 2, 3].map(UnixMillis);
+        let stepped = Meta {
+            level: FeatureLevel::STEADY_TIME,
+            clock_steps: vec![ClockStep { began, from, to }],
+            ..meta.clone()
+        };
+        assert!(encode(&stepped).ends_with(b"\x38\x02\x62\x06\x08\x01\x10\x02\x18\x03"));
+        assert_eq!(decode(&encode(&stepped)), Ok(stepped));
         let golden = b"\x01\x08\x01\x12\x100123456789abcdef\x18\x07\x20\x01\x28\xac\x02";
         assert_eq!(encode(&meta), golden.as_slice());
         assert_eq!(decode(golden), Ok(meta.clone()));

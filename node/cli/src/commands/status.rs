@@ -145,6 +145,7 @@ impl Status {
         let client = namespace.admin_ports().await?.any();
         let (status, nodes, tables) =
             tokio::try_join!(client.status(), client.nodes(), client.tables_by_name())?;
+        self.problems.extend(show::clocks(&status, &nodes.nodes));
         for node in nodes.nodes.into_iter().filter(|node| node.state != NodeState::Lost) {
             self.problems
                 .extend((!node.reached).then(|| format!("other nodes do not reach {}", node.name)));

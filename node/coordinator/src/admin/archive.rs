@@ -14,7 +14,6 @@ use stator_model::{BackupKind, DEFAULT_STORE, PartitionId, UnixMillis};
 
 use super::{Answer, backups, decide, decided, not_leader, refused, restore_archived, stores};
 use crate::archive::backups::{BackupOrder, create};
-use crate::base::agreed;
 use crate::base::catalog::{NotMade, leads_catalog};
 use crate::{Environment, leader_of, within};
 
@@ -136,7 +135,7 @@ async fn begin(here: &impl Environment, new: &NewBackup, deadline: Duration) -> 
         name: new.name.clone(),
         kind: BackupKind::Object(new.object.clone()),
         store: store.to_owned(),
-        expires: new.retention_seconds.map(|it| UnixMillis(agreed(here).0 + u64::from(it) * 1000)),
+        expires: new.retention_seconds.map(|it| UnixMillis(here.wall().0 + u64::from(it) * 1000)),
     };
     match within(here, deadline.saturating_sub(here.now()), create(here, order)).await {
         Some(Ok(Ok(_backup))) => decided(here),

@@ -14,7 +14,6 @@ use super::stores::{failing, in_time, open};
 use super::{CATCH_UP_TIME, unavailable};
 use crate::Environment;
 use crate::archive::{Freshness, Store, window};
-use crate::base::agreed;
 use crate::base::catalog::catch_up;
 
 /// Backups in an answer, at most.
@@ -178,7 +177,7 @@ pub(super) fn id(text: &str) -> Result<BackupId, Failure> {
 /// The point-in-time recovery of a table, if it has that. The leaders of its partitions are asked, and the store is not.
 pub async fn recovery(here: &impl Environment, table: &TableDescription) -> Option<Recovery> {
     let window = window(here, table, Freshness::AsItIs).await?;
-    let behind = window.behind.filter(|it| agreed(here).0 > it.since.0 + BEHIND_MILLIS);
+    let behind = window.behind.filter(|it| here.wall().0 > it.since.0 + BEHIND_MILLIS);
     Some(Recovery {
         days: table.settings.recovery?.get(),
         window: window.has_bases.then_some(Period { from: window.earliest.0, to: window.latest.0 }),

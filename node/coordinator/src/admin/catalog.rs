@@ -18,6 +18,8 @@ pub(super) enum IndirectCommand {
     Lead(Lead),
     /// The border follows from the items.
     Split(Split),
+    /// Only the leader knows the step.
+    AcceptClock,
 }
 
 /// The command for the catalog.
@@ -63,6 +65,7 @@ pub(super) fn to_catalog(command: Command) -> Result<CatalogCommand, IndirectCom
         Command::SetThroughput(mode) => CatalogCommand::SetThroughput(mode.into()),
         Command::Replace(replace) => return Err(IndirectCommand::Replace(replace)),
         Command::Split(split) => return Err(IndirectCommand::Split(split)),
+        Command::AcceptClock => return Err(IndirectCommand::AcceptClock),
         Command::Lead(lead) => return Err(IndirectCommand::Lead(lead)),
     })
 }
@@ -104,7 +107,7 @@ pub(super) fn is_so(catalog: &Catalog, command: Command) -> bool {
         // The epoch says which of several: it is higher once the split is done.
         Command::Split(split) => is_planned(catalog, split),
         Command::SetThroughput(mode) => catalog.throughput() == mode.into(),
-        Command::Lead(_) => false,
+        Command::Lead(_) | Command::AcceptClock => false,
     }
 }
 

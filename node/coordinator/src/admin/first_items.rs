@@ -110,6 +110,7 @@ pub(super) fn failure(error: Unrestorable) -> Failure {
         Unrestorable::Unavailable(_) => Reason::UnderWay,
         Unrestorable::NoRecovery(_)
         | Unrestorable::OutsideWindow { .. }
+        | Unrestorable::Unclear { .. }
         | Unrestorable::NoBackup(_)
         | Unrestorable::BackupNotAvailable(_)
         | Unrestorable::NotArchived { .. }

@@ -17,7 +17,6 @@ use stator_model::{
 
 use super::archive::invalid;
 use super::{Answer, CATCH_UP_TIME, decide, decided, not_leader, refused, unavailable};
-use crate::base::agreed;
 use crate::base::catalog::{NotMade, catch_up, leads_catalog};
 use crate::regions::{check_removal, progress, reach, set_members, undeclared};
 use crate::{Environment, held, leader_of};
@@ -189,7 +188,7 @@ pub async fn replicas(here: &impl Environment, name: &str) -> Result<Replicas, F
     let alone = || Replication::alone(&here.service().region, table.id);
     let members = table.replication.as_deref().cloned().unwrap_or_else(alone);
     let mut progress = progress(here, &table, Timestamp::ZERO).await;
-    let now = agreed(here);
+    let now = here.wall();
     let replica = |(id, member, link): (_, &Member, &Link)| {
         let progress = progress.remove(&id).unwrap_or_default();
         Replica {

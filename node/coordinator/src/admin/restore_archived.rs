@@ -22,7 +22,6 @@ use crate::Environment;
 use crate::archive::{
     Source, Store, Unrestorable, Wanted, by_id, described, find, inventory, recorded,
 };
-use crate::base::agreed;
 use crate::base::catalog::catch_up;
 
 /// Makes the checks of a step, and changes nothing. Any node answers.
@@ -36,7 +35,7 @@ pub async fn check(
 ) -> Result<RestoreCheck, Failure> {
     catch_up(here, here.now() + CATCH_UP_TIME).await;
     if let Some(command) = command(here, name, order).await? {
-        let (current, now) = (here.view(|picture| Arc::clone(&picture.catalog)), agreed(here));
+        let (current, now) = (here.view(|picture| Arc::clone(&picture.catalog)), here.wall());
         current.decide(&command, now).map_err(|refusal| catalog::refused(&refusal))?;
     }
     let (store, archived) = (open(here, &order.object_store)?, archived(name, order)?);

@@ -13,9 +13,9 @@ use stator_model::{DescriptionVersion, Timestamp};
 use stator_trigger::{Settings, parse_time};
 
 use super::{Answer, decide, decided, not_leader};
+use crate::Environment;
 use crate::base::catalog::leads_catalog;
 use crate::triggers::not_found;
-use crate::{Environment, agreed};
 
 /// As those of objects in Kubernetes.
 const NAME_CHARS: usize = 253;
@@ -147,7 +147,7 @@ fn put(
 
 fn start_at(here: &impl Environment, time: &str) -> Result<Start, &'static str> {
     let time = Some(parse_time(time)?)
-        .filter(|it| *it <= agreed(here))
+        .filter(|it| *it <= here.wall())
         .ok_or("is in the future: changes until then would be skipped")?;
     Ok(Start::After(Timestamp::before(time)))
 }

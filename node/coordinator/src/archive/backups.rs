@@ -21,7 +21,7 @@ use super::packs::size;
 use super::status::{Ask, ask_all, ask_until};
 use super::{Store, StoreError, store};
 use crate::base::catalog::{NotMade, propose};
-use crate::base::{Backoff, agreed, leads};
+use crate::base::{Backoff, leads};
 use crate::{Environment, Observation, Task};
 
 /// How long the partitions are waited for at one time.
@@ -111,7 +111,7 @@ pub(crate) async fn complete(here: &impl Environment, id: BackupId) {
                 .table(&backup.table.id)
                 .is_none_or(|it| it.status == TableStatus::Deleting)
         });
-        let is_late = agreed(here).0 >= id.created.0 + LAST_WAIT_MILLIS;
+        let is_late = here.wall().0 >= id.created.0 + LAST_WAIT_MILLIS;
         let given_up = match step {
             Ok(()) => {
                 task.succeeded(here);

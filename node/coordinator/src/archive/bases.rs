@@ -18,7 +18,7 @@ use super::packs::{Led, failed, look, note};
 use super::state::Upload;
 use super::{Store, store};
 use crate::archive::Archives;
-use crate::base::{Backoff, agreed};
+use crate::base::Backoff;
 use crate::{Environment, Observation, within};
 
 /// A base serves so long at most.
@@ -71,7 +71,7 @@ async fn renew_if_due(
     let archived = ArchivedTable::of(store.archive.cluster(), table);
     let bytes = handle.bytes().max(here.settings().archive.sizes.rolled as u64);
     let doubts = upload.state().doubts;
-    if !is_due(base, &progress, bytes, agreed(here)) {
+    if !is_due(base, &progress, bytes, here.wall()) {
         if *checked == doubts {
             return Ok(());
         }
@@ -126,7 +126,7 @@ async fn upload_base(
         let Some((next, end, closed, at)) = part else { break };
         let took = here.now().saturating_sub(began);
         here.step().await;
-        let now = || Timestamp::before(agreed(here));
+        let now = || Timestamp::before(here.wall());
         let (closed, at) = if planted!(PartDatedLater) {
             (closed.max(now()), at.max(now()))
         } else {
@@ -168,7 +168,7 @@ async fn upload_base(
         failed(here, table, &mut upload.state().bases_fail, error.to_string());
         backoff.wait(here).await;
     }
-    let at = Timestamp::before(agreed(here));
+    let at = Timestamp::before(here.wall());
     let made = BaseNote { opened: progress.opened, at, bytes: progress.bytes };
     let Some(upkeep) = base.look(|source| Ok(source.note_base(&made))) else { return Ok(false) };
     Ok(note(here, (table, handle), upkeep, |source| source.base == Some(made)).await)

@@ -6,6 +6,7 @@
 //! - that of another node, likewise. A process asks the nodes that it reaches, until it has made its first claim;
 //! - one that the catalog has noted. So the finding outlives the node that made it.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -13,7 +14,9 @@ use prost::Message;
 use stator_archive::{Error, Forming, Ownership};
 use stator_catalog::{ArchiveCommand, Catalog, Command, FeatureLevel, LaterClaim};
 use stator_model::lives::LogMark;
-use stator_model::{DEFAULT_STORE, NodeId, PartitionId, StartNumber, planted};
+use stator_model::{
+    DEFAULT_STORE, NodeId, ObjectStore, PartitionId, StartNumber, StoreKind, UnixMillis, planted,
+};
 
 use super::question::{self, Asked, Unanswered};
 use super::{Store, housekeeping_failed, store, stores};
@@ -22,6 +25,8 @@ use crate::{Environment, Task, leader_of};
 
 /// How often a node claims the stores that are in use, and for how long it waits for the answer of another node.
 pub(super) const CLAIM_EVERY: Duration = Duration::from_secs(60);
+/// So the status is right soon after a store has got another prefix.
+const RETRY_EVERY: Duration = Duration::from_secs(10);
 const ASK_EVERY: Duration = Duration::from_millis(200);
 
 /// The last claims of this node in a store.
@@ -99,6 +104,7 @@ pub(super) fn is_used(catalog: &Catalog, store: &str) -> bool {
 pub(crate) async fn run(here: &impl Environment) {
     loop {
         let round = async {
+            let mut pause = CLAIM_EVERY;
             for declared in stores(here) {
                 let is_used = here.view(|picture| is_used(&picture.catalog, &declared.name));
                 // Uploads and housekeeping report all other failures.
@@ -107,12 +113,23 @@ pub(crate) async fn run(here: &impl Environment) {
                     && let Err(past @ Error::PastState(_)) = store.claim(here).await
                 {
                     housekeeping_failed(here, Task::Claims, &declared.name, past.to_string());
+                    pause = RETRY_EVERY;
                 }
             }
+            pause
         };
-        Task::Claims.round(here, round).await;
-        here.sleep(CLAIM_EVERY).await;
+        here.sleep(Task::Claims.round(here, round).await).await;
     }
+}
+
+/// What the clock of a store shows that is in use. A folder has none of its own.
+pub(crate) async fn store_time(here: &impl Environment) -> Option<UnixMillis> {
+    let is_witness = |it: &Arc<ObjectStore>| {
+        it.uri.kind != StoreKind::Folder && here.view(|picture| is_used(&picture.catalog, &it.name))
+    };
+    let store = store(here, &stores(here).into_iter().find(is_witness)?.name).ok()?;
+    store.claim(here).await.ok()?;
+    store.archive.time().await.ok()?
 }
 
 /// This forming of the cluster, as the catalog here has it.

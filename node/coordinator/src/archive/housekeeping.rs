@@ -12,7 +12,7 @@ use stator_model::{
 
 use super::{Store, claims, housekeeping_failed, losses, store, stores};
 use crate::base::catalog::{catch_up, propose};
-use crate::base::{agreed, leads};
+use crate::base::leads;
 use crate::{DEADLINE, Environment, Task};
 
 /// How often it is looked whether a store has new keys.
@@ -57,10 +57,11 @@ async fn rotate_keys(here: &impl Environment, store: &Store) -> Result<(), Error
 
 /// One round of it. Returns whether it has found a new loss.
 pub async fn keep_house(here: &impl Environment) -> bool {
-    let now = agreed(here);
-    let has_expired = |backup: &&Arc<Backup>| backup.ends().is_some_and(|at| at <= now);
-    let expired: Vec<_> = here
-        .view(|picture| picture.catalog.backups().filter(has_expired).map(|it| it.id).collect());
+    let now = here.wall();
+    let catalog = here.view(|picture| Arc::clone(&picture.catalog));
+    let has_expired =
+        |backup: &&Arc<Backup>| catalog.end_of_backup(backup).is_some_and(|at| at <= now);
+    let expired: Vec<_> = catalog.backups().filter(has_expired).map(|it| it.id).collect();
     for id in expired {
         // One that is being restored goes the next time.
         let _ = propose(here, Command::Archive(ArchiveCommand::DeleteBackup(id))).await;
@@ -102,14 +103,14 @@ async fn keep_store(here: &impl Environment, store: &Store) -> Result<(), Error>
         for table in archive.tables(cluster, &name).await? {
             // IMPORTANT: by a catalog that has all that was decided, and by a clock that others agree with.
             let Some(catalog) = current(here).await else { return Ok(()) };
-            let now = agreed(here);
+            let now = here.wall();
             let needs = needs(&catalog, &store.declared.name, table.id, now);
             report(here, &name, archive.retain(&table, &needs, now).await.map(drop));
             report(here, &name, archive.roll_up(&table, now, &mut rolled).await);
         }
     }
     let Some(catalog) = current(here).await else { return Ok(()) };
-    let (name, now) = (&store.declared.name, agreed(here));
+    let (name, now) = (&store.declared.name, here.wall());
     let is_needed = |table| needs(&catalog, name, table, now) != Needs::default();
     report(here, name, archive.sweep_shared(&rolled, is_needed, now).await);
     let is_gone = |id: &&stator_model::BackupId| {

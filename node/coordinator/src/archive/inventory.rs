@@ -29,6 +29,16 @@ struct Inventory {
     regions: Vec<String>,
     #[prost(bool, tag = "4")]
     is_encrypted: bool,
+    #[prost(message, repeated, tag = "5")]
+    unclear: Vec<Period>,
+}
+
+#[derive(Clone, Copy, PartialEq, Message)]
+struct Period {
+    #[prost(uint64, tag = "1")]
+    from: u64,
+    #[prost(uint64, tag = "2")]
+    to: u64,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -104,6 +114,12 @@ pub(crate) async fn inventory(
     Ok(store.archive.inventory(cluster).await?.and_then(|bytes| decode(&bytes)))
 }
 
+/// The times that timestamps cannot tell apart, for the clocks made a step.
+pub(super) fn unclear(catalog: &Catalog) -> Vec<api::Period> {
+    let all = catalog.clock_steps().iter().map(|step| step.unclear().into_inner());
+    all.map(|(from, to)| api::Period { from: from.0, to: to.0 }).collect()
+}
+
 fn encode(catalog: &Catalog, is_encrypted: bool) -> Bytes {
     let tables = catalog.tables().filter(|it| it.status != TableStatus::Deleting).map(|it| Table {
         name: it.name.clone(),
@@ -116,12 +132,14 @@ fn encode(catalog: &Catalog, is_encrypted: bool) -> Bytes {
     access_keys.sort();
     access_keys.dedup();
     let regions = catalog.remote_clusters().map(|it| it.region.clone()).collect();
-    let inventory = Inventory { tables: tables.collect(), access_keys, regions, is_encrypted };
+    let unclear = unclear(catalog).iter().map(|it| Period { from: it.from, to: it.to }).collect();
+    let inventory =
+        Inventory { tables: tables.collect(), access_keys, regions, is_encrypted, unclear };
     [&[VERSION][..], &inventory.encode_to_vec()].concat().into()
 }
 
 fn decode(bytes: &[u8]) -> Option<api::Inventory> {
-    let Inventory { tables, access_keys, regions, is_encrypted } =
+    let Inventory { tables, access_keys, regions, is_encrypted, unclear } =
         Inventory::decode(bytes.strip_prefix(&[VERSION])?).ok()?;
     let table = |Table { name, id, has_recovery, subscribers }| api::InventoryTable {
         name,
@@ -130,6 +148,7 @@ fn decode(bytes: &[u8]) -> Option<api::Inventory> {
         subscribers,
     };
     Some(api::Inventory {
+        unclear: unclear.iter().map(|it| api::Period { from: it.from, to: it.to }).collect(),
         tables: tables.into_iter().map(table).collect(),
         access_keys,
         regions,
@@ -153,7 +172,13 @@ mod tests {
         let (access_keys, regions) = (vec!["k".to_owned()], vec!["r".to_owned()]);
         assert_eq!(
             decode(golden),
-            Some(api::Inventory { tables: vec![table], access_keys, regions, is_encrypted: false })
+            Some(api::Inventory {
+                tables: vec![table],
+                access_keys,
+                regions,
+                is_encrypted: false,
+                unclear: Vec::new()
+            })
         );
         assert_eq!(decode(&encode(&Catalog::default(), false)), Some(api::Inventory::default()));
         let newer = decode(b"\x01\x0a\x03\x22\x01s\x20\x01").unwrap();

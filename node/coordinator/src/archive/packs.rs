@@ -21,8 +21,8 @@ use stator_replica::{Event, ReplicaHandle, Upkeep};
 
 use super::state::Upload;
 use super::{Store, sharing, store};
+use crate::base::Backoff;
 use crate::base::consumer::Waiter;
-use crate::base::{Backoff, agreed};
 use crate::{Environment, Observation, Task, held, within};
 
 /// How often a note is sent before the next round takes over.
@@ -124,7 +124,7 @@ pub(super) fn failed(
 ) {
     let is_first = Task::Upload(table.id).failed(here, &why);
     here.note(Observation::ArchiveFailed { table: table.name.clone(), why: why.clone(), is_first });
-    *failure = Some((failure.as_ref().map_or_else(|| agreed(here), |(since, _)| *since), why));
+    *failure = Some((failure.as_ref().map_or_else(|| here.wall(), |(since, _)| *since), why));
 }
 
 /// Uploads one pack, if there is anything new. Returns when the next is due.
@@ -151,7 +151,7 @@ async fn round(
             };
             let after = source.changes(before, &mut filling)?;
             if planted!(ClosedByClock) && after != before && !filling.pack.is_full() {
-                let now = Timestamp::before(agreed(here)).max(after.until);
+                let now = Timestamp::before(here.wall()).max(after.until);
                 filling.end(source.range().clone(), after.until, now);
             }
             Ok(Some((before, after, source.note(&after)?)).filter(|_| after != before))
@@ -209,7 +209,7 @@ async fn prepare(
     wanted: Timestamp,
     gap: Option<Span>,
 ) -> bool {
-    let now = agreed(here);
+    let now = here.wall();
     let beginning = |source: &Source<'_>| {
         let note = |first| Ok((source.progress, first, source.note(&first)?));
         let after_gap = || gap.and_then(|gap| source.progress?.without(gap.from, gap.to));

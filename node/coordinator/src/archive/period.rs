@@ -11,7 +11,6 @@ use stator_model::{
 
 use super::status::{Ask, ask_until};
 use crate::Environment;
-use crate::base::agreed;
 
 /// How long the partitions are waited for at one time.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -28,8 +27,8 @@ pub(crate) async fn period(
 ) -> Result<(Timestamp, Timestamp), Option<String>> {
     let (from, to) = export.extent.span();
     // IMPORTANT: partitions must not be closed at a moment that is still to come.
-    here.sleep(Duration::from_millis(to.0.saturating_sub(agreed(here).0)).min(PATIENCE)).await;
-    if agreed(here) < to {
+    here.sleep(Duration::from_millis(to.0.saturating_sub(here.wall().0)).min(PATIENCE)).await;
+    if here.wall() < to {
         return Err(None);
     }
     let wanted = Timestamp::before(to);

@@ -8,7 +8,6 @@ use stator_model::{ArchivedTable, Backup, BackupState, DEFAULT_STORE, Timestamp,
 
 use super::status::{Ask, ask_all};
 use crate::Environment;
-use crate::base::agreed;
 
 /// The tables of which a store should have something, in order of their names, and then of their ids.
 pub(crate) fn promised_tables(catalog: &Catalog, store: &str) -> Vec<ArchivedTable> {
@@ -33,7 +32,7 @@ pub(crate) async fn promises(
         let backups = own.map(|(backup, until)| (backup.id, until)).collect();
         (backups, picture.catalog.table(&table.id).filter(|_| store == DEFAULT_STORE).cloned())
     });
-    let start = described.as_ref().and_then(|it| it.window_start(agreed(here)));
+    let start = described.as_ref().and_then(|it| it.window_start(here.wall()));
     let Some((described, start)) = described.zip(start) else {
         return Promises { backups, window: None };
     };

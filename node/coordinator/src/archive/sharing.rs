@@ -15,7 +15,7 @@ use tokio::sync::OnceCell;
 use super::state::lock;
 use super::{Store, store};
 use crate::Environment;
-use crate::base::{agreed, leads};
+use crate::base::leads;
 
 /// A batch is open for this part of the time between two rounds, and for so long at most.
 const OPEN_FOR: (u32, Duration) = (5, Duration::from_millis(500));
@@ -110,7 +110,7 @@ impl Store {
         let _turn = self.batches.merging.lock().await;
         self.claim(here).await?;
         self.archive.keep_key().await?;
-        self.archive.merge_shared(agreed(here)).await
+        self.archive.merge_shared(here.wall()).await
     }
 
     fn add_to_batch(&self, table: TableId, pack: Pack, now: Duration) -> Arc<Batch> {

@@ -4,6 +4,7 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
+use stator_admin::api::Period;
 use stator_archive::Error;
 use stator_catalog::{INITIAL_PARTITIONS, NewTable, decode_about, decode_backup};
 use stator_model::{
@@ -15,7 +16,6 @@ use stator_model::{
 use super::packs::size;
 use super::status::{Ask, Status, Window, ask_until};
 use super::{Store, StoreError, store};
-use crate::base::agreed;
 use crate::{Environment, within};
 
 mod last_backup;
@@ -74,6 +74,16 @@ pub enum Unrestorable {
         earliest: UnixMillis,
         /// `LatestRestorableDateTime`.
         latest: UnixMillis,
+    },
+    /// Timestamps cannot tell the second from others.
+    #[error(
+        "the clocks made a step, so no second from {from} to {to} can be restored: take an earlier or a later one, or the latest time"
+    )]
+    Unclear {
+        /// The first such moment.
+        from: UnixMillis,
+        /// The last.
+        to: UnixMillis,
     },
     /// Partitions of the table have no leader. That may pass.
     #[error("not all partitions of table {0:?} answer: try again")]
@@ -229,9 +239,10 @@ async fn point_in_time(
     table: Arc<TableDescription>,
     at: Option<UnixMillis>,
 ) -> Result<Source, Unrestorable> {
-    let now = agreed(here);
+    let now = here.wall();
     let start =
         table.window_start(now).ok_or_else(|| Unrestorable::NoRecovery(table.name.clone()))?;
+    check_clear(&own_unclear(here), at)?;
     let store = store(here, DEFAULT_STORE)?;
     let (ask, deadline) = (Ask::about(&table), here.now() + UPLOAD_TIME);
     let unavailable = || Unrestorable::Unavailable(table.name.clone());
@@ -278,6 +289,19 @@ async fn point_in_time(
     source.checked(here, &store).await
 }
 
+/// The times that the timestamps of this cluster cannot tell apart.
+pub(crate) fn own_unclear(here: &impl Environment) -> Vec<Period> {
+    here.view(|picture| super::inventory::unclear(&picture.catalog))
+}
+
+/// Refuses a second that is in one of these.
+pub(crate) fn check_clear(unclear: &[Period], at: Option<UnixMillis>) -> Result<(), Unrestorable> {
+    let found = at.and_then(|at| unclear.iter().find(|period| period.blurs(at.whole_second().0)));
+    found.map_or(Ok(()), |it| {
+        Err(Unrestorable::Unclear { from: UnixMillis(it.from), to: UnixMillis(it.to) })
+    })
+}
+
 async fn of_backup(
     here: &impl Environment,
     store: &Store,
@@ -309,6 +333,11 @@ async fn archived(
     name: &str,
     at: Option<UnixMillis>,
 ) -> Result<Source, Unrestorable> {
+    if at.is_some() {
+        let listed = super::inventory(store, cluster).await?.map(|it| it.unclear);
+        let own = if cluster == store.archive.cluster() { own_unclear(here) } else { Vec::new() };
+        check_clear(&[own, listed.unwrap_or_default()].concat(), at)?;
+    }
     let lives = lives(store, cluster, name).await?;
     let made_by_then =
         lives.iter().filter(|(table, _)| at.is_none_or(|at| table.created <= at)).count();

@@ -7,7 +7,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use prost::Message;
 use stator_archive::Span;
-use stator_model::{KeyRange, NodeId, TableDescription, TableId, Timestamp, UnixMillis};
+use stator_model::{
+    DEFAULT_STORE, KeyRange, NodeId, TableDescription, TableId, Timestamp, UnixMillis,
+};
 use stator_replica::ReplicaHandle;
 use stator_replica::archive::Source;
 
@@ -15,8 +17,8 @@ use super::packs::{Led, look};
 use super::question::{self, Asked, PATIENCE};
 use crate::Environment;
 use crate::archive::Archives;
+use crate::base::Backoff;
 use crate::base::attempts::settle;
-use crate::base::{Backoff, agreed};
 
 /// How long [`window`] waits for all leaders, and for the latest changes.
 const WINDOW_TIME: Duration = Duration::from_secs(2);
@@ -247,8 +249,11 @@ fn partition(
     table: &TableDescription,
     handle: &ReplicaHandle,
 ) -> Option<Partition> {
+    let place = super::store(here, DEFAULT_STORE).ok().map(|store| store.place());
     let of = |source: &Source<'_>| {
-        let progress = source.progress?.despite(source.lost);
+        // The store has moved, and the partition has not begun there yet.
+        let progress = source.progress.filter(|it| place.is_none_or(|place| it.place == place))?;
+        let progress = progress.despite(source.lost);
         let KeyRange { start, end } = source.range().clone();
         let base = source.base.filter(|base| base.opened == progress.opened);
         Some(Partition {
@@ -307,7 +312,7 @@ pub async fn window(
     table: &TableDescription,
     freshness: Freshness,
 ) -> Option<Window> {
-    let now = agreed(here);
+    let now = here.wall();
     let start = table.window_start(now)?;
     let wanted = if freshness == Freshness::Now { Timestamp::before(now) } else { Timestamp::ZERO };
     let is_enough = |status: &Status| match freshness {

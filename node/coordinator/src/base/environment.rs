@@ -68,8 +68,10 @@ pub trait Environment: Send + Sync + 'static {
 
     /// A clock that never goes back, and goes on while the machine sleeps: leases are looked at by it.
     fn now(&self) -> Duration;
-    /// The time of day.
+    /// The time of day by which timestamps are given: steady time.
     fn wall(&self) -> UnixMillis;
+    /// What the clock of the machine shows, right or wrong.
+    fn system_time(&self) -> UnixMillis;
     /// Random bits that cannot be guessed.
     fn secret(&self) -> [u8; 32];
     /// With how many partitions a table begins.

@@ -343,12 +343,13 @@ async fn before<T>(
     within(env, deadline.saturating_sub(env.now()), receiver).await?.ok()
 }
 
+/// The time by which things age that are kept for so long.
+pub(crate) fn aging_time(env: &impl Environment, kept: Duration) -> UnixMillis {
+    let now = env.wall();
+    env.view(|view| view.catalog.aging_time(now, kept))
+}
+
 /// Whether this node leads a group, and serves it.
 pub(crate) fn leads(view: &Published, partition: PartitionId) -> bool {
     view.replicas.get(&partition).is_some_and(|handle| handle.is_serving())
-}
-
-/// The time by which timestamps are given.
-pub fn agreed(env: &impl Environment) -> UnixMillis {
-    env.view(|view| view.ahead.agreed(env.wall()))
 }

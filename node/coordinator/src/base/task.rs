@@ -60,6 +60,8 @@ pub enum Task {
     Balance,
     /// Delivers the changes of a partition for the trigger that began with this version of the table.
     Trigger(PartitionId, DescriptionVersion),
+    /// Decides whether a step of the clocks is accepted.
+    Clock,
     /// Compresses or expands the replicas here whose table has another class.
     TableClass,
     /// Keeps the replicas of vector indexes in memory.
@@ -127,6 +129,7 @@ impl Task {
             | Self::SidecarWatches
             | Self::Housekeeping
             | Self::Claims
+            | Self::Clock
             | Self::DataKeys
             | Self::Inventory
             | Self::MergePacks

@@ -10,7 +10,6 @@ use stator_operation::merge::Merge;
 
 use super::message::{Answer, Shipment, Verdict, Write};
 use crate::Environment;
-use crate::base::agreed;
 use crate::base::route::write;
 
 /// Milliseconds by which a write may be ahead of the clock here. A partition goes beyond each stamp that it takes, so a later one waits.
@@ -25,7 +24,7 @@ pub(super) async fn take(here: &impl Environment, region: &str, shipment: Shipme
         return Answer::busy("it does not know the replica, or one of its members");
     };
     let latest = merges.iter().map(|merge| merge.write.stamp.at.millis()).max().unwrap_or_default();
-    let ahead = latest.0.saturating_sub(agreed(here).0);
+    let ahead = latest.0.saturating_sub(here.wall().0);
     if ahead > AHEAD {
         return Answer { verdict: Some(Verdict::Ahead(ahead)) };
     }

@@ -14,7 +14,7 @@ const VERSION: u8 = 1;
 /// A question to another cluster.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Request {
-    #[prost(oneof = "Asked", tags = "1, 2, 3")]
+    #[prost(oneof = "Asked", tags = "1, 2, 3, 4")]
     pub(super) asked: Option<Asked>,
 }
 
@@ -29,6 +29,9 @@ pub(super) enum Asked {
     /// To merge writes.
     #[prost(message, tag = "3")]
     Shipment(Shipment),
+    /// For its steady time: Unix milliseconds in 8 bytes, big endian.
+    #[prost(bool, tag = "4")]
+    Time(bool),
 }
 
 #[derive(Clone, PartialEq, Message)]

@@ -22,8 +22,8 @@ use stator_operation::Operation;
 use super::message::{Asked, Verdict};
 use super::progress::Progress;
 use super::{ANSWER_TIME, ask, exchange, progress, set_members, settings, stores_security};
+use crate::base::Backoff;
 use crate::base::catalog::propose;
-use crate::base::{Backoff, agreed};
 use crate::{Environment, Observation, replica};
 
 /// The time between two rounds while something is under way, at first. It doubles up to the usual one.
@@ -85,7 +85,7 @@ impl Rounds {
     ) -> Option<Arc<TableDescription>> {
         let members = table.global()?;
         if self.target.is_none() && members.is_steady() && here.now() >= self.horizon_due {
-            self.target = Some(Timestamp::before(agreed(here)));
+            self.target = Some(Timestamp::before(here.wall()));
         }
         let progress = progress(here, table, self.target.unwrap_or_default()).await;
         let measured = self.measured(here, table, &progress)?;

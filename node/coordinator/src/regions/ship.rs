@@ -18,8 +18,8 @@ use stator_replica::{Event, ReplicaHandle};
 use super::message::{Asked, Life, Shipment, Standing, Verdict, Write};
 use super::state::{Lane, Shown};
 use super::{ANSWER_TIME, ask};
+use crate::base::Backoff;
 use crate::base::consumer::Waiter;
-use crate::base::{Backoff, agreed};
 use crate::regions::Regions;
 use crate::{Environment, Observation, RETRY_AFTER, Task, replica};
 
@@ -151,7 +151,7 @@ impl Shipping<'_> {
         let Some(batch) = next.ok().filter(|batch| batch.position != self.read) else {
             return Ok(None);
         };
-        let since = batch.oldest.map_or_else(|| agreed(here), Timestamp::millis);
+        let since = batch.oldest.map_or_else(|| here.wall(), Timestamp::millis);
         self.waiting.push_back(((!batch.writes.is_empty()).then_some(since), batch.log_bytes));
         self.read = batch.position.clone();
         self.unread = match self.unread {
@@ -221,7 +221,7 @@ async fn deliver(
         } else {
             task(lane).succeeded(here);
             task(lane).update(here, |status| status.done += writes.len() as u64);
-            let waited = oldest.map(|at| agreed(here).0.saturating_sub(at.millis().0));
+            let waited = oldest.map(|at| here.wall().0.saturating_sub(at.millis().0));
             here.note(Observation::Shipped(writes.len(), waited.map(Duration::from_millis)));
             return (position, Some(here.now() - began));
         }

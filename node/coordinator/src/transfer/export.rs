@@ -50,6 +50,12 @@ pub(super) async fn run(
     let period = match noted.progress.period {
         Some(period) => period,
         None => {
+            let (from, to) = export.extent.span();
+            for second in [from, to].into_iter().filter(|_| export.is_timed || from != to) {
+                archive::check_clear(&archive::own_unclear(here), Some(second)).map_err(|why| {
+                    Stop::Ended(Ending::failed("InvalidExportTime", why.to_string()))
+                })?;
+            }
             bucket.put(&layout.started(), Bytes::new()).await.map_err(place::at_first)?;
             let period = archive::period(here, &store.archive, &job.table, export).await;
             let period = period.map_err(|problem| problem.map_or(Stop::Later, Stop::Problem))?;

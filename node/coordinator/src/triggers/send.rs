@@ -10,7 +10,7 @@ use stator_trigger::{Answer, Call, Delivery, Failure, OnFailure, Record, Step, T
 
 use super::lease::Lease;
 use super::{Fate, Follower, counts};
-use crate::base::{Backoff, agreed};
+use crate::base::{Backoff, aging_time};
 use crate::{Environment, within};
 
 const PAUSES: Backoff = Backoff::between(Duration::from_millis(50), Duration::from_secs(5));
@@ -41,7 +41,8 @@ async fn deliver<E: Environment>(
     let (env, settings) = (*env, &subscriber.settings);
     let (mut backoff, mut failures) = (PAUSES, 0);
     loop {
-        let oldest = agreed(env).0.saturating_sub(settings.max_age.as_secs() * 1_000);
+        let oldest =
+            aging_time(env, settings.max_age).0.saturating_sub(settings.max_age.as_secs() * 1_000);
         let call = match delivery.next(UnixMillis(oldest)) {
             Step::Done => return Some(()),
             Step::GiveUp(failure) => {

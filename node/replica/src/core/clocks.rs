@@ -3,17 +3,20 @@
 //! A write's timestamp outlives the leader that gave it: every later one of its partition is above it, under
 //! any leader. So a clock that is an hour ahead would move a partition into the future, and keep it there for
 //! an hour after its node is gone. Nodes send each other the time with every message, and a clock counts as
-//! far as it agrees with the one in the middle.
+//! far as it agrees with the one in the middle. If most clocks jump, [steady time](super::steady) does not.
 //!
 //! Timestamps rise whatever this comes to (`machine::table`): nothing ever waits for a clock.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use stator_catalog::{Catalog, FeatureLevel};
+use stator_model::clock::{LEAST_STEP_MILLIS, STEP_HELD_FOR};
 use stator_model::{NodeId, UnixMillis, planted};
 
+use super::steady::{Steady, is_near};
 use crate::event::Now;
 
 /// How far the clock here may be from the one in the middle and be believed, in milliseconds. Messages take
@@ -24,43 +27,175 @@ const MEMORY: Duration = Duration::from_secs(600);
 /// So many clocks of other nodes count, at most: the middle is found for every batch of writes.
 const COMPARED: usize = 16;
 
+/// How a node begins its steady time.
+#[derive(Clone, Copy, Debug, Default)]
+pub enum Steps {
+    /// It holds no step.
+    #[default]
+    Accepted,
+    /// It holds them.
+    Held {
+        /// What its clock shows.
+        wall: UnixMillis,
+        /// Its steady time when it ran last.
+        noted: Option<UnixMillis>,
+    },
+}
+
 /// What the clocks of other nodes show. See the module.
 #[derive(Debug, Default)]
 pub(crate) struct Clocks {
     /// By how much each was ahead of [`Now::running`] here at its last message, and when that was.
     received: BTreeMap<NodeId, (i64, Duration)>,
-    /// For threads beside the core.
-    ahead: Arc<Ahead>,
+    /// `None` if no step is held.
+    steady: Option<Steady>,
+    /// The step that is held, and by how much it goes.
+    held: Option<(HeldStep, i64)>,
+    shared: Arc<SharedClock>,
 }
 
-/// By how many milliseconds the clock here is ahead of the time that nodes agree on, as the core saw it last.
-#[derive(Debug, Default)]
-pub struct Ahead(AtomicI64);
+/// A step of the agreed time that steady time has not made.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HeldStep {
+    /// The steady time when it was first seen.
+    pub began: UnixMillis,
+    /// Since when it has had its size, by [`Now::running`].
+    pub since: Duration,
+}
 
-impl Ahead {
-    /// The time by which timestamps are given, when the clock here shows `wall`.
-    pub fn agreed(&self, wall: UnixMillis) -> UnixMillis {
-        let ahead = if planted!(OwnClockBelieved) { 0 } else { self.0.load(Ordering::Relaxed) };
-        UnixMillis(wall.0.saturating_add_signed(ahead.saturating_neg()))
+/// The time for threads beside the core, as that saw it last.
+#[derive(Debug)]
+pub struct SharedClock {
+    /// By how many milliseconds the clock here is ahead of the agreed time.
+    ahead: AtomicI64,
+    /// The lead of steady time over the running clock, or [`FOLLOWS`].
+    steady: AtomicI64,
+    held: Mutex<Option<HeldStep>>,
+    wrong: Mutex<Vec<(NodeId, i64)>>,
+}
+
+/// Steady time is the agreed time.
+const FOLLOWS: i64 = i64::MIN;
+
+impl Default for SharedClock {
+    fn default() -> Self {
+        let (ahead, held, wrong) = Default::default();
+        Self { ahead, steady: AtomicI64::new(FOLLOWS), held, wrong }
     }
 }
 
+impl SharedClock {
+    /// The time that nodes agree on, when the clock here shows `wall`.
+    pub fn agreed(&self, wall: UnixMillis) -> UnixMillis {
+        let ahead = if planted!(OwnClockBelieved) { 0 } else { self.own_offset() };
+        UnixMillis(wall.0.saturating_add_signed(ahead.saturating_neg()))
+    }
+
+    /// The time by which timestamps are given. It makes no step that the core has not seen yet.
+    pub fn steady(&self, now: Now) -> UnixMillis {
+        let (agreed, steady) = (self.agreed(now.wall), self.steady.load(Ordering::Relaxed));
+        match steady == FOLLOWS
+            || is_near(steady, lead(agreed, now.running))
+            || planted!(OwnClockBelieved)
+        {
+            true => agreed,
+            false => time(steady, now.running),
+        }
+    }
+
+    /// By how many milliseconds the clock here is ahead of the agreed time.
+    pub fn own_offset(&self) -> i64 {
+        self.ahead.load(Ordering::Relaxed)
+    }
+
+    /// The same for the other nodes whose clocks are far from it.
+    pub fn wrong_clocks(&self) -> Vec<(NodeId, i64)> {
+        lock(&self.wrong).clone()
+    }
+
+    /// The step that is held, if one is.
+    pub fn held_step(&self) -> Option<HeldStep> {
+        *lock(&self.held)
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
 impl Clocks {
-    /// Notes the time in a message of another node; 0 if there is none in it.
-    pub(crate) fn note(&mut self, node: NodeId, wall: u64, at: Duration) {
+    pub(crate) fn new(steps: Steps, has_joined: bool, now: Duration) -> Self {
+        let Steps::Held { wall, noted } = steps else { return Self::default() };
+        let resumed = noted.map(|noted| {
+            let was_off_briefly = noted.0 <= wall.0 + LEAST_STEP_MILLIS
+                && Duration::from_millis(wall.0.saturating_sub(noted.0)) <= STEP_HELD_FOR;
+            lead(if was_off_briefly { wall } else { noted }, now)
+        });
+        let resumed = resumed.or((!has_joined).then(|| lead(wall, now)));
+        let clocks = Self { steady: Some(Steady::resuming(resumed)), ..Self::default() };
+        clocks.shared.steady.store(resumed.unwrap_or(FOLLOWS), Ordering::Relaxed);
+        clocks
+    }
+
+    /// Notes the times in a message of another node; 0 for one that is not in it.
+    pub(crate) fn note(&mut self, node: NodeId, (wall, steady): (u64, u64), at: Duration) {
         if wall > 0 {
             self.received.insert(node, (lead(UnixMillis(wall), at), at));
+        }
+        if let Some(own) = self.steady.as_mut().filter(|_| steady > 0) {
+            own.note(node, lead(UnixMillis(steady), at), at);
         }
     }
 
     /// How other threads get the time.
-    pub(crate) fn ahead(&self) -> Arc<Ahead> {
-        Arc::clone(&self.ahead)
+    pub(crate) fn shared(&self) -> Arc<SharedClock> {
+        Arc::clone(&self.shared)
+    }
+
+    /// The steady time that this node sends; 0 for none.
+    pub(crate) fn to_send(&self, now: Duration) -> u64 {
+        self.steady.as_ref().and_then(Steady::own).map_or(0, |own| time(own, now).0)
+    }
+
+    /// The steady time. `catalog` says whether steps are held yet, and which are accepted.
+    pub(crate) fn steady(&mut self, now: Now, catalog: Option<&Catalog>) -> UnixMillis {
+        let agreed = self.agreed(now);
+        let Some(own) = &mut self.steady else { return agreed };
+        // Until its catalog has a level, a node may be one of a cluster that holds a step.
+        let catalog = catalog.filter(|catalog| catalog.meta().is_some());
+        let is_too_old = catalog.is_some_and(|it| !it.has_level(FeatureLevel::STEADY_TIME));
+        let accepted = catalog.and_then(|catalog| catalog.clock_steps().last());
+        let agreed_lead = lead(agreed, now.running);
+        let steady = match is_too_old || accepted.is_some_and(|step| step.confirms(agreed)) {
+            true => own.follow(agreed_lead),
+            false => own.look(agreed_lead, now.running),
+        };
+        self.shared.steady.store(if is_too_old { FOLLOWS } else { steady }, Ordering::Relaxed);
+        let (by, steady) = (agreed_lead.saturating_sub(steady), time(steady, now.running));
+        let held = match self.held {
+            _ if by == 0 => None,
+            Some((_, before)) if is_near(before, by) => self.held.map(|(step, _)| (step, by)),
+            Some((step, _)) => Some((HeldStep { since: now.running, ..step }, by)),
+            None => Some((HeldStep { began: steady, since: now.running }, by)),
+        };
+        if std::mem::replace(&mut self.held, held) != held {
+            *lock(&self.shared.held) = held.map(|(step, _)| step);
+        }
+        steady
+    }
+
+    /// Publishes which clocks of other nodes are wrong.
+    pub(crate) fn find_wrong(&self, now: Now) {
+        let agreed = lead(self.agreed(now), now.running);
+        let fresh = self.received.iter().filter(|(_, (_, at))| now.running < *at + MEMORY);
+        let wrong = fresh.filter(|(_, (lead, _))| !is_near(*lead, agreed));
+        *lock(&self.shared.wrong) =
+            wrong.map(|(node, (lead, _))| (*node, lead.saturating_sub(agreed))).collect();
     }
 
     /// The time. Of an even number of clocks the earlier of the two in the middle counts: timestamps of the
     /// past do no harm.
-    pub(crate) fn agreed(&self, now: Now) -> UnixMillis {
+    fn agreed(&self, now: Now) -> UnixMillis {
         if self.received.is_empty() {
             return now.wall;
         }
@@ -71,9 +206,13 @@ impl Clocks {
         leads.sort_unstable();
         let middle = leads.get((leads.len() - 1) / 2).copied().unwrap_or(own);
         let agreed = own.clamp(middle.saturating_sub(NEAR), middle.saturating_add(NEAR));
-        self.ahead.0.store(own.saturating_sub(agreed), Ordering::Relaxed);
+        self.shared.ahead.store(own.saturating_sub(agreed), Ordering::Relaxed);
         UnixMillis(now.wall.0.saturating_add_signed(agreed.saturating_sub(own)))
     }
+}
+
+fn time(lead: i64, running: Duration) -> UnixMillis {
+    UnixMillis(u64::try_from(running.as_millis()).unwrap_or(u64::MAX).saturating_add_signed(lead))
 }
 
 fn lead(wall: UnixMillis, running: Duration) -> i64 {
@@ -92,7 +231,7 @@ mod tests {
     fn agreed(own: u64, others: &[u64]) -> u64 {
         let mut clocks = Clocks::default();
         for (id, wall) in (2..).zip(others) {
-            clocks.note(NodeId::new(id), *wall, Duration::from_secs(5));
+            clocks.note(NodeId::new(id), (*wall, 0), Duration::from_secs(5));
         }
         // Ten seconds later.
         let running = Duration::from_secs(15);
@@ -117,10 +256,24 @@ mod tests {
     #[test]
     fn a_node_that_is_silent_for_long_is_forgotten() {
         let mut clocks = Clocks::default();
-        clocks.note(NodeId::new(2), NOON - HOUR, Duration::ZERO);
+        clocks.note(NodeId::new(2), (NOON - HOUR, 0), Duration::ZERO);
         let now = |running| Now { wall: UnixMillis(NOON), running };
         assert!(clocks.agreed(now(MEMORY / 2)).0 < NOON);
         assert_eq!(clocks.agreed(now(MEMORY)).0, NOON);
+    }
+
+    #[test]
+    fn a_start_after_more_than_ten_minutes_is_a_step() {
+        let start = |off: u64| {
+            let (wall, running) = (UnixMillis(NOON + off), Duration::ZERO);
+            let mut clocks =
+                Clocks::new(Steps::Held { wall, noted: Some(UnixMillis(NOON)) }, false, running);
+            (
+                clocks.steady(Now { wall, running }, None).0 - NOON,
+                clocks.shared.held_step().is_some(),
+            )
+        };
+        assert_eq!([600_000, 600_001].map(start), [(600_000, false), (0, true)]);
     }
 
     #[test]

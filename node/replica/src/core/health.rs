@@ -20,12 +20,14 @@ impl Core {
     ///
     /// IMPORTANT: also while the log takes nothing, and so no greeting leaves. Else a node could not say that its disk hangs.
     pub(super) fn report_health(&mut self, greeted: BTreeSet<NodeId>, now: Now) {
-        let agreed = Now { wall: self.clocks.agreed(now), ..now };
-        self.health.look(&self.local_health(now.running), agreed);
+        self.health.look(&self.local_health(now.running), now);
+        let steady = self.clocks.to_send(now.running);
         for to in greeted {
             let health = Some(Box::new(self.health.message(to, now.running)));
             match self.output.send.iter_mut().rfind(|envelope| envelope.to == to) {
-                Some(envelope) => envelope.message.health = health,
+                Some(Envelope { message, .. }) => {
+                    (message.health, message.steady) = (health, steady)
+                }
                 // An older node would take it for a sign that the replicas here work.
                 None if self.health.has_ever_reported(to) => {
                     let message = PeerMessage { health, ..PeerMessage::default() };

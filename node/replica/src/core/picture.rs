@@ -72,7 +72,7 @@ impl Picture {
             index: here.catalog_group().map_or_else(LogIndex::default, Group::taken_in),
             replicas: self.replicas.clone(),
             full: neighbours.full().collect(),
-            ahead: clocks.ahead(),
+            clock: clocks.shared(),
             health: health.shared(),
         })
     }

@@ -92,6 +92,8 @@ pub struct Start<'a> {
     pub changes: ChangeLimits,
     /// The time on the clock of [`Now::running`](crate::Now::running).
     pub now: Duration,
+    /// Whether it holds steps of the clocks.
+    pub steps: super::Steps,
     /// Random: when replicas stand for election follows from it.
     pub seed: u64,
 }
@@ -195,7 +197,7 @@ impl Core {
             health: Monitor::new(forming.node),
             greeted: None,
             placement: Placement::new(forming.node, repair_after, now),
-            clocks: Clocks::default(),
+            clocks: Clocks::new(start.steps, joined.is_some(), now),
             tablets: Tablets::default(),
             splits: Splits::default(),
         };

@@ -230,6 +230,7 @@ fn any_message() -> impl Strategy<Value = PeerMessage> {
         0..3_u32,
     );
     parts.prop_map(|(heartbeats, heartbeat_answers, raft, ready, start)| PeerMessage {
+        steady: 0,
         health: None,
         split: Vec::new(),
         filled: Vec::new(),

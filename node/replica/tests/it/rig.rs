@@ -327,6 +327,7 @@ pub(crate) fn start(
     forming: Forming,
 ) -> Start<'_> {
     Start {
+        steps: stator_replica::Steps::Accepted,
         recovered,
         engine,
         forming,

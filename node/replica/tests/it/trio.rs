@@ -93,6 +93,7 @@ impl Member {
         let (keep, sleep_after) = (KEEP_HERE, SLEEP_AFTER_HERE);
         let repair_after = Some(REPAIR_AFTER);
         let start = Start {
+            steps: stator_replica::Steps::Accepted,
             recovered,
             engine: &*engine,
             forming,

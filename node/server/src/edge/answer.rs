@@ -46,7 +46,7 @@ impl<S: Service> Edge<S> {
         stopwatch: &Stopwatch,
     ) -> Response {
         let mut record = Record::begin(&self.metrics, stopwatch);
-        let (label, at) = (random::label(), clock::wall());
+        let (label, at) = (random::label(), self.service.agreed(clock::wall()));
         let request_id = request_id(&label);
         let Peer { address, is_secure, client, user_agent } = peer;
         let user_agent = user_agent.clone();

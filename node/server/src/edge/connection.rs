@@ -150,7 +150,9 @@ impl<S: Service> Connection<'_, S> {
             let (used, is_read) = (head.bytes + body.early_bytes(), body.is_read());
             response.reply.close |= !is_read || !head.keeps_alive() || edge.ends(self.dismissals);
             self.output.clear();
-            response.put_head(&head, self.date.at(clock::wall()), &mut self.output);
+            // SDKs correct their clocks by it.
+            let date = self.date.at(edge.service.agreed(clock::wall()));
+            response.put_head(&head, date, &mut self.output);
             let has_body = head.method != Method::HEAD;
             let may_send_more = !is_read || used < self.filled || head.length == Length::Chunked;
             drop(head);

@@ -111,7 +111,7 @@ impl Sidecars {
         let frames = stream::unfold(state, |(mut subscription, caller, node)| async move {
             let keeps_rights = || {
                 node.unable().is_none()
-                    && caller.keeps_rights(|id| node.access_key(id), clock::wall())
+                    && caller.keeps_rights(|id| node.access_key(id), node.agreed(clock::wall()))
             };
             let frames = Bytes::from(subscription.next(keeps_rights).await?);
             Some((frames, (subscription, caller, node)))

@@ -33,7 +33,12 @@ impl<S: Service> Edge<S> {
         (client, origin): (&Client, &Origin),
     ) -> Result<Claim<'a>, ApiError> {
         let received = Received { path: head.uri.path(), query: head.uri.query(), headers };
-        let signed = Signed::read(received, regions, origin.at).map_err(|error| {
+        // Any of these times may be the right one.
+        let read = |at| Signed::read(received, regions, at);
+        let by_others = |error| {
+            read(self.service.steady()).or_else(|_| read(crate::clock::wall())).map_err(|_| error)
+        };
+        let signed = read(origin.at).or_else(by_others).map_err(|error| {
             let known = self.service.access_key(client);
             self.rejected(known.as_ref().map(|key| key.id.as_str()), origin, error)
         })?;

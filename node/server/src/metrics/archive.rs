@@ -119,7 +119,7 @@ impl Collector for PerTable {
     fn collect(&self) -> Vec<MetricFamily> {
         let Ok([behind, left, damaged, newest]) = gauges() else { return Vec::new() };
         let picture = (self.look)();
-        let now = picture.ahead.agreed(clock::wall());
+        let now = clock::steady(&picture.clock);
         for table in picture.catalog.tables().filter(|it| it.archiving.is_some()).take(TABLES) {
             let since = self.shared.state::<Archives>().waits_since(table.id).unwrap_or(now);
             behind

@@ -4,7 +4,8 @@ use std::sync::{Mutex, PoisonError, Weak};
 
 use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
-use prometheus::{IntGaugeVec, Opts};
+use prometheus::{IntGauge, IntGaugeVec, Opts};
+use stator_coordinator::Environment as _;
 
 use super::signed;
 use crate::node::Node;
@@ -16,6 +17,8 @@ pub(crate) struct HealthMetrics {
     scrape: Mutex<()>,
     unreached: IntGaugeVec,
     troubles: IntGaugeVec,
+    clock_offset: IntGauge,
+    clock_step: IntGauge,
 }
 
 impl HealthMetrics {
@@ -31,6 +34,14 @@ impl HealthMetrics {
         Ok(Self {
             node,
             scrape: Mutex::default(),
+            clock_offset: IntGauge::new(
+                "stator_server_clock_offset_seconds",
+                "By how much the clock of this node is ahead of most others; 0 within 5 seconds.",
+            )?,
+            clock_step: IntGauge::new(
+                "stator_server_clock_step_seconds",
+                "By how much the clocks are ahead of steady time, while that step is held.",
+            )?,
             unreached: IntGaugeVec::new(unreached, &["peer"])?,
             troubles: IntGaugeVec::new(troubles, &["cause", "peer"])?,
         })
@@ -39,7 +50,13 @@ impl HealthMetrics {
 
 impl Collector for HealthMetrics {
     fn desc(&self) -> Vec<&Desc> {
-        [self.unreached.desc(), self.troubles.desc()].concat()
+        [
+            self.unreached.desc(),
+            self.troubles.desc(),
+            self.clock_offset.desc(),
+            self.clock_step.desc(),
+        ]
+        .concat()
     }
 
     fn collect(&self) -> Vec<MetricFamily> {
@@ -52,6 +69,16 @@ impl Collector for HealthMetrics {
             let labels = [trouble.cause, trouble.peer.unwrap_or_default()];
             self.troubles.with_label_values(&labels).set(signed(trouble.since / 1_000));
         }
-        [self.unreached.collect(), self.troubles.collect()].concat()
+        let clocks = node.clocks();
+        let own = clocks.wrong.iter().find(|clock| clock.node.0 == node.id());
+        self.clock_offset.set(own.map_or(0, |clock| clock.ahead_millis / 1_000));
+        self.clock_step.set(clocks.step_millis.unwrap_or(0) / 1_000);
+        [
+            self.unreached.collect(),
+            self.troubles.collect(),
+            self.clock_offset.collect(),
+            self.clock_step.collect(),
+        ]
+        .concat()
     }
 }

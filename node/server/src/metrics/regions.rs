@@ -100,7 +100,7 @@ impl Collector for PerTable {
     fn collect(&self) -> Vec<MetricFamily> {
         let Ok(all) = gauges() else { return Vec::new() };
         let ([lag, pending, skewed, reached, tombstones], picture) = (&all, (self.look)());
-        let (now, regions) = (picture.ahead.agreed(clock::wall()), &self.shared.state::<Regions>());
+        let (now, regions) = (clock::steady(&picture.clock), &self.shared.state::<Regions>());
         let global = picture.catalog.replicated_tables().filter_map(|it| Some((it, it.global()?)));
         for (table, members) in global.take(TABLES) {
             tombstones.with_label_values(&[&table.name]).set(regions.tombstones(table.id) as f64);

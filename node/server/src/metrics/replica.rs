@@ -360,7 +360,7 @@ impl Gauges {
         let held: Vec<_> =
             handles().filter(|it| it.is_serving()).filter_map(|it| it.intents()).collect();
         let prepared = || held.iter().flat_map(Intents::iter).map(|(_, it)| it.prepared.millis().0);
-        let now = picture.ahead.agreed(clock::wall()).0;
+        let now = clock::steady(&picture.clock).0;
         self.intents.set(signed(prepared().count() as u64));
         self.oldest_intent.set(signed(now.saturating_sub(prepared().min().unwrap_or(now)) / 1_000));
         set_highest(&self.partition_bytes, picture, |handle| handle.bytes() as f64);
@@ -372,7 +372,7 @@ impl Gauges {
         self.items.reset();
         self.bytes.reset();
         self.index_lag.reset();
-        let now = clock::wall();
+        let now = clock::steady(&picture.clock);
         for table in catalog.tables().take(TABLES) {
             let handles = catalog.partitions_of(table.id).iter();
             let handles = handles.filter_map(|partition| picture.replicas.get(&partition.id));

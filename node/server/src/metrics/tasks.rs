@@ -45,7 +45,8 @@ impl Collector for TaskMetrics {
     }
 
     fn collect(&self) -> Vec<MetricFamily> {
-        let all = tasks::of_node(&self.shared, &(self.view)().catalog, clock::wall());
+        let view = (self.view)();
+        let all = tasks::of_node(&self.shared, &view.catalog, clock::steady(&view.clock));
         for kind in Task::KINDS {
             let tasks = all.iter().filter(|task| task.kind == *kind);
             let lag = tasks.clone().map(|task| task.lag_millis).max().unwrap_or(0);

@@ -73,7 +73,9 @@ impl Collector for TriggerMetrics {
 
     fn collect(&self) -> Vec<MetricFamily> {
         let Ok(families) = Families::new() else { return Vec::new() };
-        for (name, shown) in triggers::of_node(&self.shared, &(self.view)().catalog, clock::wall())
+        let view = (self.view)();
+        for (name, shown) in
+            triggers::of_node(&self.shared, &view.catalog, clock::steady(&view.clock))
         {
             let name = name.as_str();
             for (outcome, count) in shown.counts.records() {

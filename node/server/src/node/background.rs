@@ -2,6 +2,7 @@
 
 mod rests;
 
+use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -15,7 +16,7 @@ use tokio::sync::oneshot;
 
 use self::rests::Rests;
 use super::busy::Busy;
-use super::{Node, OwnStore};
+use super::{Node, OwnStore, steady_time};
 use crate::clock;
 
 /// How often to look for missing tasks if nothing has changed.
@@ -59,15 +60,15 @@ impl Node {
 }
 
 /// The threads of work that reads much, so that no request waits for it: one keeps the records of partitions in order, one is the
-/// archive's, one does exports and imports, and one delivers for triggers.
+/// archive's, one does exports and imports, one delivers for triggers, and one notes the time.
 pub(super) struct Background(Vec<(oneshot::Sender<()>, thread::JoinHandle<()>)>);
 
 impl Background {
-    /// Begins.
+    /// Begins. The steady time is noted in `directory`.
     ///
     /// # Errors
     /// If the system has no thread to give.
-    pub(super) fn start(node: &Arc<Node>) -> io::Result<Self> {
+    pub(super) fn start(node: &Arc<Node>, directory: Option<PathBuf>) -> io::Result<Self> {
         let threads = [
             ("upkeep", Thread::Upkeep),
             ("archive", Thread::Archive),
@@ -75,7 +76,8 @@ impl Background {
             ("triggers", Thread::Triggers),
         ];
         let start = |(name, thread)| spawn(name, &node.busy, Arc::clone(node).run_tasks(thread));
-        threads.into_iter().map(start).collect::<io::Result<_>>().map(Self)
+        let clock = spawn("clock", &node.busy, steady_time::keep(Arc::clone(node), directory));
+        threads.into_iter().map(start).chain([clock]).collect::<io::Result<_>>().map(Self)
     }
 
     /// Ends them, and waits for that.

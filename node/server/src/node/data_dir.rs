@@ -6,6 +6,7 @@
 //! DIR/IDENTITY   format, cluster id, node id, log id, and a checksum; written once, then renamed
 //! DIR/STANDING   where a node of several stands while they form their cluster; replaced, never changed
 //! DIR/OUTDATED   a peer has seen a later state of this node: no process starts here
+//! DIR/TIME       the steady time of the last minute
 //! DIR/keys/      what encrypts log and store, if they are encrypted
 //! DIR/log/       the Raft log
 //! DIR/store/     the tablets

@@ -11,15 +11,16 @@ use stator_log::{Log, NullDir, RealDir, Recovered};
 use stator_model::lives::LogProgress;
 use stator_model::{NodeId, ReplicaId};
 use stator_replica::{
-    ChangeLimits, Core, Forming, GREETED_AT_ONCE, KEEP, LONGEST_ENTRY, REMEMBER, SLEEP_AFTER, Start,
+    ChangeLimits, Core, Forming, GREETED_AT_ONCE, KEEP, LONGEST_ENTRY, REMEMBER, SLEEP_AFTER,
+    Start, Steps,
 };
 use stator_store::compressed::{CompressedEngine, Sizes};
 use stator_store::{Engine, FjallEngine, MemoryEngine};
 
-use super::Error;
 use super::data_dir::{DataDir, Identity};
 use super::encryption::{Encryption, LogCipher};
 use super::threads::{Durability, Held, Outgoing, Pace, Parts};
+use super::{Error, Purpose, steady_time};
 use crate::cli::Storage;
 use crate::config;
 use crate::config::Repair;
@@ -172,6 +173,7 @@ impl Disk {
         (nodes, joined): (Vec<NewNode>, Option<ReplicaId>),
         (peers, held): (Outgoing, Held),
         (repair, changes): (Repair, ChangeLimits),
+        purpose: Purpose,
     ) -> Result<Parts, Error> {
         let Self { log, recovered, engine, durability, cipher, place, began, .. } = self;
         let entries: usize = recovered.groups.iter().map(|group| group.entries.len()).sum();
@@ -192,6 +194,13 @@ impl Disk {
             longest_entry: LONGEST_ENTRY,
             changes,
             now,
+            steps: match purpose {
+                Purpose::Production => Steps::Held {
+                    wall: clock::wall(),
+                    noted: place.as_ref().and_then(|it| steady_time::noted(&it.path)),
+                },
+                Purpose::Development => Steps::Accepted,
+            },
             seed,
         });
         let (core, place) = match (core, place) {

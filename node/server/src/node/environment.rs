@@ -73,6 +73,10 @@ impl Environment for Node {
     }
 
     fn wall(&self) -> UnixMillis {
+        clock::steady(&self.clock)
+    }
+
+    fn system_time(&self) -> UnixMillis {
         clock::wall()
     }
 

@@ -21,7 +21,7 @@ impl Node {
         }
         let trouble = self.own_health().unable?;
         // With a long `maxStalenessMillis` it is meant to answer reads without any link.
-        let passed = picture.ahead.agreed(clock::wall()).0.saturating_sub(trouble.since.0);
+        let passed = clock::steady(&picture.clock).0.saturating_sub(trouble.since.0);
         let may_read = trouble.cause == Cause::CutOff
             && Duration::from_millis(passed) < self.settings.staleness;
         (!may_read).then(|| describe(&picture.catalog, trouble).message)

@@ -244,6 +244,7 @@ impl Candidate {
             (nodes, joined),
             (outgoing, held),
             (self.repair, self.changes),
+            self.purpose,
         )?;
         let encryption = parts.cipher.as_ref().map(|cipher| Arc::clone(&cipher.encryption));
         let (id, path) = (self.identity.node, self.dir.as_ref().map(DataDir::path));
@@ -295,7 +296,7 @@ impl Candidate {
         tasks.spawn_on(follow_nodes(Arc::clone(&node), peers.clone()), poller);
         tasks.spawn_on(introduce(Arc::clone(&node), self.report), poller);
         let links = Some(Links { peers, _membership: self.membership, tasks, storing });
-        let background = Background::start(&node)?;
+        let background = Background::start(&node, self.dir.as_ref().map(DataDir::path))?;
         Ok((node, Running { events, threads, background, links, _dir: self.dir }))
     }
 }
@@ -351,7 +352,7 @@ impl Host for FormingHost {
         // What is in doubt then is the copy that took its place for a while. The status shows the link as cut.
         let has_served = self.node.get().and_then(Weak::upgrade).is_some_and(|it| it.has_served());
         if let Some(path) = self.path.as_ref().filter(|_| !has_served) {
-            fail_stop(NOT_LET_GO_ON, &data_dir::note_older_copy(path));
+            fail_stop(NOT_LET_GO_ON, &Error::from(data_dir::note_older_copy(path)));
         }
     }
 }

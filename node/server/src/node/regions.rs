@@ -74,8 +74,12 @@ impl Node {
             let ControlRequest { operation, body, .. } =
                 ControlRequest::decode_any(request).map_err(|_| ApiError::unknown_operation())?;
             // How its client came to that region is not known here.
-            let origin =
-                Origin { address: None, is_secure: false, user_agent: None, at: clock::wall() };
+            let origin = Origin {
+                address: None,
+                is_secure: false,
+                user_agent: None,
+                at: self.clock.agreed(clock::wall()),
+            };
             let caller =
                 Caller::unrestricted(&self.service.account, &format!("region/{}", from.region));
             let permit = Permit::new(

@@ -60,6 +60,7 @@ impl Node {
                 .filter(|table| table.paused_expiry().is_some())
                 .map(|table| table.name.clone())
                 .collect(),
+            clocks: self.clocks(),
             unchecked_tables: catalog.unchecked_tables().map(|table| table.name.clone()).collect(),
         })
     }
@@ -163,7 +164,14 @@ impl Node {
         asked: &api::Explain,
     ) -> Result<api::Explanation, api::Failure> {
         catch_up(self, clock::running() + CATCH_UP_TIME).await;
-        self.look(|catalog| access_key::explain((catalog, &self.service), id, asked, clock::wall()))
+        self.look(|catalog| {
+            access_key::explain(
+                (catalog, &self.service),
+                id,
+                asked,
+                self.clock.agreed(clock::wall()),
+            )
+        })
     }
 
     async fn report(&self, table: &TableDescription) -> api::Table {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use stator_catalog::AccessKey;
 use stator_coordinator::{items, tables};
 use stator_model::RemoteCluster;
+use stator_model::UnixMillis;
 use stator_operation::{Reply, Request};
 use stator_protocol::ApiError;
 
@@ -46,6 +47,14 @@ impl Service for Node {
 
     fn unable(&self) -> Option<String> {
         Self::unable(self)
+    }
+
+    fn agreed(&self, wall: UnixMillis) -> UnixMillis {
+        self.clock.agreed(wall)
+    }
+
+    fn steady(&self) -> UnixMillis {
+        stator_coordinator::Environment::wall(self)
     }
 
     fn access_key(&self, id: &str) -> Option<Arc<AccessKey>> {

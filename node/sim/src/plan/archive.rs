@@ -68,6 +68,12 @@ impl Plan {
         Self { archive, steps: plan.steps / 4, ..plan }
     }
 
+    /// The run of this seed with an archived cluster whose clocks make steps.
+    pub fn stepping_cluster(seed: u64) -> Self {
+        let plan = Self::archived_cluster(seed);
+        Self { clock_steps: true, clock_jumps: false, formed: true, founders: plan.nodes, ..plan }
+    }
+
     /// The run of this seed with one node, whose one table is archived for so many days.
     pub fn archived_for(seed: u64, days: u64) -> Self {
         let plan = Self { formed: true, names: 1, clients: 0, splits: None, ..Self::plain(seed) };

@@ -94,7 +94,7 @@ impl World<'_> {
 
     /// What the owner wants, by what a node shows.
     fn draw_wish(&mut self, at: usize) -> Option<Wish> {
-        let (catalog, now) = (self.catalog_at(at)?, self.nodes.get(at)?.now(self.time).wall);
+        let (catalog, now) = (self.catalog_at(at)?, self.nodes.get(at)?.steady(self.time));
         let (archived, random) = (self.archived.as_mut()?, &mut self.random);
         let tables: Vec<_> = catalog.tables().filter(|it| !it.name.starts_with(RESTORED)).collect();
         let table = Arc::clone(tables.get(random.place(tables.len()))?);
@@ -202,7 +202,7 @@ impl World<'_> {
     /// At rest: rolls the archive up as if hours had passed, and reads it. After the last rest days pass, too.
     pub(super) fn check_archive(&mut self, is_last: bool) -> Verdict {
         let catalog = self.leader_of_catalog().and_then(|at| self.catalog_at(at));
-        let walls = self.nodes.iter().map(|node| node.now(self.time).wall);
+        let walls = self.nodes.iter().map(|node| node.steady(self.time));
         let now = walls.fold(Clock::exact().now(self.time).wall, UnixMillis::max);
         let Some(Archived { watch, stores, .. }) = &mut self.archived else { return Ok(()) };
         let catalog = catalog.ok_or_else(|| progress::stuck("the catalog has no leader"))?;

@@ -33,6 +33,7 @@ impl World<'_> {
         let enabled = self.wall();
         for round in 1..=length * ROUNDS_A_DAY {
             self.skip(DAY_MILLIS / ROUNDS_A_DAY);
+            self.grant(Wish::AcceptClock)?;
             self.use_table()?;
             let (_, table) = self.only_table()?;
             self.grant(Wish::Window(Arc::clone(&table), Freshness::Now))?;

@@ -169,7 +169,7 @@ impl World<'_> {
             && self.is_all_uploaded()
     }
 
-    fn is_anything_enabled(&self) -> bool {
+    pub(super) fn is_anything_enabled(&self) -> bool {
         self.set_times();
         let is_node_enabled = |node: &crate::node::Node| {
             let Some(process) = &node.process else { return false };
@@ -306,7 +306,7 @@ impl World<'_> {
             let Some(process) = &node.process else { continue };
             statistics::hold(node.id, &process.picture, process.engine())?;
             local_indexes::hold(&process.picture, process.engine())?;
-            expiry::hold(&process.picture, process.engine(), node.now(self.time).wall)?;
+            expiry::hold(&process.picture, process.engine(), node.steady(self.time))?;
             garbage::hold(node.id, &process.picture, process.engine())?;
             self.summary.compressed += process.store.compressed_items().unwrap_or_default();
             let (kept, files) = (process.kept_bytes(), node.log_bytes());

@@ -20,13 +20,22 @@ fn archives_of_clusters_find_nothing() {
 
 #[test]
 fn past_clusters_find_nothing() {
+    find_nothing("past clusters", Plan::past_cluster);
+}
+
+#[test]
+fn stepping_clusters_find_nothing() {
+    find_nothing("stepping clusters", Plan::stepping_cluster);
+}
+
+fn find_nothing(of: &str, plan: fn(u64) -> Plan) {
     if let Some(seed) = number("STATOR_SEED") {
-        let replayed = replay(&Plan::past_cluster(seed));
+        let replayed = replay(&plan(seed));
         return println!("{}", replayed.unwrap_or_else(|failure| panic!("{failure}")).1.join("\n"));
     }
     let seeds = 25 * number("STATOR_CASES").unwrap_or(1).max(1);
-    run_all(seeds, Plan::past_cluster);
-    println!("evidence: simulated past clusters seeds={seeds} violations=0");
+    run_all(seeds, plan);
+    println!("evidence: simulated {of} seeds={seeds} violations=0");
 }
 
 /// A node whose catalog was behind answered for the time before recovery was disabled, and a backup got an instant in the gap.

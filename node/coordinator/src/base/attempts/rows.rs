@@ -13,7 +13,7 @@ use stator_protocol::ApiError;
 use stator_route::OnePart;
 
 use super::question;
-use crate::base::{agreed, route};
+use crate::base::{aging_time, route};
 use crate::{DEADLINE, Environment, Observation, RETRY_AFTER};
 
 /// How long the transaction that has the table made waits for the leaders of all its partitions, before it holds any item.
@@ -24,7 +24,8 @@ pub(crate) struct Rows(pub(crate) Arc<TableDescription>);
 
 /// Whether a row has something that has had its time.
 pub(crate) fn is_outdated(env: &impl Environment, row: &Row) -> bool {
-    row.is_outdated(env.settings().transactions.kept, Timestamp::ZERO.after(agreed(env)))
+    let kept = env.settings().transactions.kept;
+    row.is_outdated(kept, Timestamp::ZERO.after(aging_time(env, kept)))
 }
 
 /// The row that an item is. One that is absent has decided nothing.

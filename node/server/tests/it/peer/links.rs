@@ -216,7 +216,7 @@ fn nodes_of_another_cluster_are_refused() {
 #[test]
 fn a_copied_data_directory_is_refused() {
     let mut one = Plan::new(1).start();
-    let copy = Plan { name: "node-7".to_owned(), ..Plan::new(1) }.start();
+    let copy = Plan { life: Some([8; 16]), name: "node-7".to_owned(), ..Plan::new(1) }.start();
     copy.know(&[&one]);
     copy.expect_trouble("a data directory was copied");
     // And so is one that even has the name.
