@@ -36,6 +36,8 @@ const LATE_PUTS: usize = 3;
 pub(super) struct Archived {
     pub(super) stores: Arc<Stores>,
     pub(super) watch: Watch,
+    /// The last check has deleted objects as if days had passed, so nodes may find gaps.
+    pub(super) is_pruned: bool,
     /// How many restores were asked for.
     restores: u64,
     late_puts: Vec<PutItem>,
@@ -45,7 +47,7 @@ impl Archived {
     pub(super) fn new(plan: ArchivePlan, cluster: [u8; 16], random: &mut Random) -> Self {
         let stores = Arc::new(Stores::new(plan, random.fork()));
         let watch = Watch::new(Arc::clone(&stores), ClusterId(cluster), random.fork());
-        Self { stores, watch, restores: 0, late_puts: Vec::new() }
+        Self { stores, watch, is_pruned: false, restores: 0, late_puts: Vec::new() }
     }
 
     /// Keeps the first puts of restores.
@@ -204,12 +206,15 @@ impl World<'_> {
         let catalog = self.leader_of_catalog().and_then(|at| self.catalog_at(at));
         let walls = self.nodes.iter().map(|node| node.steady(self.time));
         let now = walls.fold(Clock::exact().now(self.time).wall, UnixMillis::max);
-        let Some(Archived { watch, stores, .. }) = &mut self.archived else { return Ok(()) };
+        let Some(Archived { watch, stores, is_pruned, .. }) = &mut self.archived else {
+            return Ok(());
+        };
         let catalog = catalog.ok_or_else(|| progress::stuck("the catalog has no leader"))?;
         watch.roll_up(now, DAY_MILLIS / 8)?;
         watch.has_caught_up(&catalog)?;
         watch.probe(INSTANTS)?;
         if is_last {
+            *is_pruned = true;
             watch.retain(&catalog, now, self.random.within(1, 40) * DAY_MILLIS)?;
             watch.has_caught_up(&catalog)?;
             watch.probe(INSTANTS / 2)?;

@@ -211,7 +211,8 @@ impl World<'_> {
         for statement in statements {
             self.trace.note(format_args!("{} n{} says: {statement}", self.moment, on + 1));
             let forgotten = self.forgotten();
-            self.archived.as_mut().map_or(Ok(()), |it| it.watch.said(statement, forgotten))?;
+            let archived = self.archived.as_mut().filter(|it| !it.is_pruned);
+            archived.map_or(Ok(()), |it| it.watch.said(statement, forgotten))?;
         }
         if let Some(causes) = failed {
             return Err(Fallen {
