@@ -223,6 +223,15 @@ groups:
         It cannot be restored to a second in the gap. status.continuousBackups.lastGap of the table has both ends:
         kubectl describe tables --namespace {{ $labels.namespace }}
       runbook_url: docs/operations/backups-on-kubernetes.md#what-conditions-mean
+  - alert: StatorArchiveDiffers
+    expr: max by (namespace, table, range) (stator_archive_differs) > 0
+    labels: {severity: critical}
+    annotations:
+      summary: Table {{ $labels.table }} in {{ $labels.namespace }} differs from its archive in the range {{ $labels.range }}
+      description: >-
+        Items were changed without a write, or the archive lacks changes. This has some of their keys, and a second to compare with:
+        kubectl stator admin status --namespace {{ $labels.namespace }}
+      runbook_url: docs/operations/damage.md#a-table-differs-from-its-archive
   - alert: StatorObjectStoreFails
     expr: sum by (namespace) (increase(stator_archive_failures_total[10m])) > 0
     for: 30m

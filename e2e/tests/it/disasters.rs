@@ -11,6 +11,7 @@ mod damage;
 mod loads;
 mod lost_cluster;
 mod many_tables;
+mod proofs;
 mod random_steps;
 mod snapshots;
 mod typing_errors;

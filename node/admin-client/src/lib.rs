@@ -199,6 +199,12 @@ impl Client {
         self.order(Method::POST, &format!("/v1/tables/{name}/cancel-restore"), None::<&()>).await
     }
 
+    /// Forgets that a table differs from its archive.
+    pub async fn release_difference(&self, name: &str) -> Result<(), Error> {
+        self.order(Method::POST, &format!("/v1/tables/{name}/release-difference"), None::<&()>)
+            .await
+    }
+
     /// All object stores, and whether they work.
     pub async fn stores(&self) -> Result<Stores, Error> {
         self.get("/v1/object-stores").await

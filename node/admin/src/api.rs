@@ -43,8 +43,8 @@ pub use access_key::{
     SecretKey, Trust,
 };
 pub use backup::{
-    ARCHIVE_LEVEL, Backup, BackupObject, BackupStatus, Backups, Behind, NewBackup, Period,
-    RELEASE_LEVEL, Recovery, RestoreSource, RestoredState, Restoring,
+    ARCHIVE_LEVEL, Backup, BackupObject, BackupStatus, Backups, Behind, Difference, NewBackup,
+    Period, RELEASE_LEVEL, Recovery, RestoreSource, RestoredState, Restoring,
 };
 pub use balance::{Balance, NodeBurden, PlannedMove};
 pub use check::{CheckArchive, CheckPosition, Checked, Promise};
@@ -102,6 +102,9 @@ pub struct Status {
     /// The restored tables whose time to live waits for `restore release-expiry`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paused_expiry: Vec<String>,
+    /// The tables that differ from their archives.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub differences: Vec<Difference>,
     /// What is wrong with the clocks; absent if nothing is.
     #[serde(default, skip_serializing_if = "Clocks::are_right")]
     pub clocks: Clocks,

@@ -17,6 +17,8 @@
 //!
 //! So a base serves every instant to which the log leads from it without a gap, forwards or backwards, and it does not matter how
 //! partitions were split, or whether two leaders uploaded the same changes. Objects are written once, and no writer needs a lock.
+//! The exception is a **break**: a base that a [`Proof`] has found to differ from those before it. An instant is restored from its own
+//! side of a break, if that can be done.
 //!
 //! Nothing here reads a clock or draws a random number. All I/O goes through a [`Bucket`] and through [`Scratch`] files.
 
@@ -35,6 +37,7 @@ mod names;
 mod object;
 mod ownership;
 mod plan;
+mod proof;
 mod record;
 mod retention;
 mod roll_up;
@@ -51,6 +54,7 @@ pub use error::{Error, Span};
 pub use log::Pack;
 pub use ownership::{Forming, Ownership};
 pub use plan::Plan;
+pub use proof::{Comparison, Proof, Sample};
 pub use record::Change;
 pub use retention::{GRACE_MILLIS, Needs};
 pub use shared::{RolledShares, SharedPack};

@@ -142,7 +142,7 @@ fn two_numbers(name: &str) -> Option<(u64, u64)> {
 }
 
 /// No location of a range has a hash below the first or above the second.
-fn hashes(range: &KeyRange) -> (u64, u64) {
+pub(crate) fn hashes(range: &KeyRange) -> (u64, u64) {
     let hash = |bound: &[u8]| {
         let bytes = bound.iter().copied().chain([0; 8]).take(8);
         bytes.fold(0, |hash, byte| hash << 8 | u64::from(byte))

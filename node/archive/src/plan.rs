@@ -169,16 +169,25 @@ impl<'a> Survey<'a> {
             (is_earlier, base.extent.until.bits().abs_diff(instant.bits()))
         });
         let (mut pieces, mut missing) = (Vec::new(), vec![self.range.clone()]);
-        for base in bases {
+        let breaks: Vec<_> = bases.iter().filter(|base| base.is_break).cloned().collect();
+        // Only what cannot be made otherwise is made across a break.
+        let last_resort = bases.iter().filter(|_| !breaks.is_empty()).map(|base| (base, &[][..]));
+        let tries: Vec<_> = bases.iter().map(|base| (base, &*breaks)).chain(last_resort).collect();
+        for (base, breaks) in tries {
             let helps = |range: &KeyRange| !range.intersect(&base.extent.range).is_empty();
-            if !missing.iter().any(helps) || !self.has_all_parts(&base).await? {
+            if !missing.iter().any(helps) || !self.has_all_parts(base).await? {
                 continue;
             }
             let (after, goal) = (base.extent.after.min(instant), base.extent.until.max(instant));
             let goal = if planted!(BaseWithoutLog) { after.max(instant) } else { goal };
             self.log.read(self.archive, after, goal).await?;
+            let lies_between = |it: &&Arc<Base>| {
+                (it.extent.after <= instant) != (it.extent.after <= base.extent.after)
+            };
+            let barred: Vec<_> =
+                breaks.iter().filter(lies_between).map(|it| &it.extent.range).collect();
             for range in missing.extract_if(.., |range| helps(range)).collect::<Vec<_>>() {
-                for (slice, piece) in self.slices(&base, &range, until, (after, goal)) {
+                for (slice, piece) in self.slices(base, (&range, &barred), until, (after, goal)) {
                     match piece {
                         Some(piece) => pieces.push(piece),
                         None => missing.push(slice),
@@ -190,18 +199,20 @@ impl<'a> Survey<'a> {
         Ok((joined(pieces), missing.is_empty()))
     }
 
-    /// A range in slices, each with its piece if this base can make it.
+    /// A range in slices, each with its piece if this base can make it and none of the barred ranges has it.
     fn slices(
         &self,
         base: &Arc<Base>,
-        range: &KeyRange,
+        (range, barred): (&KeyRange, &[&KeyRange]),
         until: Until,
         (after, goal): (Timestamp, Timestamp),
     ) -> Vec<(KeyRange, Option<Piece>)> {
         let (sections, extents) = self.log.within(&range.intersect(&base.extent.range));
         let borders = extents.iter().map(|extent| &extent.range).chain([&base.extent.range]);
+        let borders = borders.chain(barred.iter().copied());
         let piece = |slice: &KeyRange| {
-            base.extent.range.covers(slice).then_some(())?;
+            let is_barred = barred.iter().any(|barred| barred.covers(slice));
+            (base.extent.range.covers(slice) && !is_barred).then_some(())?;
             let reach = cover::reach(&extents, slice, after, goal);
             let (until, needed) = match until {
                 Until::At(instant) => (instant, goal),

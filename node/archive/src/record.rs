@@ -36,10 +36,20 @@ pub(crate) struct Record {
 }
 
 impl Record {
+    pub(crate) fn of_item(location: &Location, item: Bytes) -> Self {
+        let location = Bytes::copy_from_slice(location.as_bytes());
+        Self { location, new: Some(item), ..Self::default() }
+    }
+
     /// Bytes of memory that it takes, about.
     pub(crate) fn bytes(&self) -> usize {
+        2 * size_of::<Self>() + self.payload()
+    }
+
+    /// Bytes of its location and its images.
+    pub(crate) fn payload(&self) -> usize {
         let image = |image: &Option<Bytes>| image.as_ref().map_or(0, Bytes::len);
-        2 * size_of::<Self>() + self.location.len() + image(&self.old) + image(&self.new)
+        self.location.len() + image(&self.old) + image(&self.new)
     }
 
     /// The same, without holding on to the frame that it was read from.

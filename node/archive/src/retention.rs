@@ -6,6 +6,7 @@ use stator_model::{ArchivedTable, KeyRange, Timestamp, UnixMillis, Until, plante
 
 use crate::cover::END;
 use crate::names::PackName;
+use crate::object::Extent;
 use crate::plan::{Prefer, Survey};
 use crate::{Archive, Error, Listed, names};
 
@@ -20,6 +21,8 @@ pub struct Needs {
     pub from: Option<UnixMillis>,
     /// These instants.
     pub instants: Vec<Until>,
+    /// As much of this one as there is: it lies before a break, and other ranges may have had a gap then.
+    pub before_break: Option<Until>,
 }
 
 impl Needs {
@@ -107,6 +110,7 @@ impl Archive {
         let mut survey = Survey::new(self, table, KeyRange::ALL).await?;
         let mut wanted: Vec<_> =
             needs.instants.iter().map(|it| (*it, Prefer::Nearest, true)).collect();
+        wanted.extend(needs.before_break.map(|until| (until, Prefer::Nearest, false)));
         if let Some(from) = needs.from {
             let from = Timestamp::before(UnixMillis(from.0.saturating_sub(GRACE_MILLIS)));
             kept.log_after = from;
@@ -132,6 +136,15 @@ impl Archive {
                     let shared = found.pack.share_of.map(|_| &found.section.extent);
                     kept.shares.extend(PackName::spanning(shared.into_iter(), false));
                 }
+            }
+        }
+        // Without its mark, bases would serve instants on its other side.
+        let bases = survey.bases.iter().filter(|base| kept.names.contains(&base.name));
+        let staying: Vec<_> = bases.map(|base| &base.extent).collect();
+        for base in survey.bases.iter().filter(|base| base.is_break) {
+            let Extent { range, after, .. } = &base.extent;
+            if staying.iter().any(|it| it.after < *after && !it.range.intersect(range).is_empty()) {
+                kept.names.insert(base.name.clone());
             }
         }
         Ok(kept)

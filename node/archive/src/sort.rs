@@ -28,10 +28,32 @@ pub fn in_memory() -> Scratch {
 /// What the reader of a run holds in memory is so many times less than the run: so many runs are merged in the memory of one.
 const CHUNKS: usize = 1024;
 
+/// Which records become one.
+#[derive(Clone, Copy)]
+pub(crate) enum Joined {
+    /// All of an item.
+    Items,
+    /// Only repeats of a change. The changes of an item come in the order of their timestamps.
+    Repeats,
+}
+
+/// Records are sorted by this.
+type Key = (Bytes, u64);
+
+impl Joined {
+    fn key(self, record: &Record) -> Key {
+        match self {
+            Self::Items => (record.location.clone(), 0),
+            Self::Repeats => (record.location.clone(), record.at),
+        }
+    }
+}
+
 pub(crate) struct Sorter {
+    joined: Joined,
     scratch: Scratch,
     most: usize,
-    held: BTreeMap<Bytes, Record>,
+    held: BTreeMap<Key, Record>,
     bytes: usize,
     file: Option<Box<dyn ScratchFile>>,
     runs: Vec<Run>,
@@ -46,14 +68,22 @@ struct Run {
 }
 
 impl Sorter {
-    pub(crate) fn new(archive: &Archive) -> Self {
+    pub(crate) fn new(archive: &Archive, joined: Joined) -> Self {
         let (scratch, most) = (Arc::clone(&archive.scratch), archive.sizes.sorted);
-        Self { scratch, most, held: BTreeMap::new(), bytes: 0, file: None, runs: Vec::new() }
+        Self {
+            joined,
+            scratch,
+            most,
+            held: BTreeMap::new(),
+            bytes: 0,
+            file: None,
+            runs: Vec::new(),
+        }
     }
 
     pub(crate) fn push(&mut self, record: Record) -> Result<(), Error> {
         let record = record.detached();
-        match self.held.entry(record.location.clone()) {
+        match self.held.entry(self.joined.key(&record)) {
             Entry::Vacant(place) => self.bytes += place.insert(record).bytes(),
             Entry::Occupied(mut known) => {
                 self.bytes -= known.get().bytes();
@@ -89,29 +119,36 @@ impl Sorter {
 
     pub(crate) fn finish(mut self) -> Result<Sorted, Error> {
         self.runs.push(Run { read: self.held.into_values().collect(), ..Run::default() });
-        let mut sorted = Sorted { file: self.file, runs: self.runs, next: BinaryHeap::new() };
+        let mut sorted = Sorted {
+            joined: self.joined,
+            file: self.file,
+            runs: self.runs,
+            next: BinaryHeap::new(),
+        };
         (0..sorted.runs.len()).try_for_each(|run| sorted.queue(run)).map_err(failed)?;
         Ok(sorted)
     }
 }
 
-/// One record for each item, in the order of their locations.
+/// Records in the order of their locations.
 pub(crate) struct Sorted {
+    joined: Joined,
     file: Option<Box<dyn ScratchFile>>,
     runs: Vec<Run>,
-    /// The next location of each run that has one.
-    next: BinaryHeap<Reverse<(Bytes, usize)>>,
+    /// The next key of each run that has one.
+    next: BinaryHeap<Reverse<(Key, usize)>>,
 }
 
 impl Sorted {
     /// The location of the next record.
     pub(crate) fn peek(&self) -> Option<&Bytes> {
-        self.next.peek().map(|Reverse((location, _))| location)
+        self.next.peek().map(|Reverse(((location, _), _))| location)
     }
 
     pub(crate) fn next(&mut self) -> Result<Option<Record>, Error> {
         let Some(mut record) = self.pop()? else { return Ok(None) };
-        while self.peek() == Some(&record.location)
+        let key = self.joined.key(&record);
+        while self.next.peek().is_some_and(|Reverse((next, _))| *next == key)
             && let Some(other) = self.pop()?
         {
             record.join(other);
@@ -137,7 +174,7 @@ impl Sorted {
             file.read_exact(&mut chunk)?;
             run.read = Record::all_of(chunk.into()).ok_or(io::ErrorKind::InvalidData)?.into();
         }
-        self.next.extend(run.read.front().map(|record| Reverse((record.location.clone(), at))));
+        self.next.extend(run.read.front().map(|record| Reverse((self.joined.key(record), at))));
         Ok(())
     }
 }

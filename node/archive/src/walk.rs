@@ -1,23 +1,17 @@
 //! Reads the archive: the items of a range at an instant, or what became of each item between two instants. Both come in the order of
 //! their locations, and in memory that does not grow with the table.
 
-use std::collections::VecDeque;
-use std::sync::Arc;
-
 use bytes::Bytes;
 use stator_model::binary::BinaryItem;
 use stator_model::{ArchivedTable, KeyRange, Location, Timestamp};
 
 use crate::archive::AT_ONCE;
+use crate::base::BaseItems;
 use crate::log::{FoundSection, Log};
-use crate::object::Object;
 use crate::plan::{Piece, without_repeats};
 use crate::record::Record;
-use crate::sort::{Sorted, Sorter};
+use crate::sort::{Joined, Sorted, Sorter};
 use crate::{Archive, Change, Error, Plan, cover, names};
-
-/// Frames of a base that are fetched side by side.
-const FRAMES: usize = 4;
 
 /// The items of a range at an instant. After an error it is of no use; a new plan does without objects that were found damaged.
 pub struct Walk<'a> {
@@ -28,15 +22,9 @@ pub struct Walk<'a> {
 
 /// The piece that is being read.
 struct Current {
-    range: KeyRange,
     /// The name of its base.
     base: String,
-    /// The names of the parts that are not opened yet.
-    parts: VecDeque<String>,
-    /// The frames of the open part that are not read yet.
-    frames: VecDeque<(Arc<Object>, usize)>,
-    /// The items of the base that are read.
-    items: VecDeque<Record>,
+    items: BaseItems,
     changes: Sorted,
 }
 
@@ -53,7 +41,7 @@ impl Archive {
         keep: impl Fn(Record) -> Option<Record>,
     ) -> Result<Sorted, Error> {
         let frames: Vec<_> = sections.iter().flat_map(FoundSection::frames).collect();
-        let mut sorter = Sorter::new(self);
+        let mut sorter = Sorter::new(self, Joined::Items);
         for frames in frames.chunks(AT_ONCE) {
             let records = self.read(frames).await?;
             records.into_iter().filter_map(&keep).try_for_each(|record| sorter.push(record))?;
@@ -103,37 +91,19 @@ impl Current {
             })
         };
         let changes = archive.sort(&sections, keep).await?;
-        let parts =
-            base.parts.iter().enumerate().filter(|(_, it)| !it.intersect(&range).is_empty());
-        let parts = parts.map(|(number, _)| names::part(&base.folder, number)).collect();
-        let (frames, items) = (VecDeque::new(), VecDeque::new());
-        Ok(Self { range, base: base.name.clone(), parts, frames, items, changes })
+        Ok(Self { base: base.name.clone(), items: BaseItems::new(&base, &range), changes })
     }
 
     /// The next location of which base or log know, and the item that is there at the instant.
     async fn next(&mut self, archive: &Archive) -> Result<Option<(Bytes, Option<Bytes>)>, Error> {
-        while self.items.is_empty() && self.read_on(archive).await? {}
-        let is_first = |item: &mut Record| self.changes.peek().is_none_or(|it| item.location < *it);
-        if let Some(item) = self.items.pop_front_if(is_first) {
+        let is_first = |location: &Bytes| self.changes.peek().is_none_or(|it| location < it);
+        let first = self.items.peek(archive).await?.filter(is_first);
+        if let Some(item) = first.and_then(|location| self.items.take(&location)) {
             return Ok(Some((item.location, item.new)));
         }
         let Some(change) = self.changes.next()? else { return Ok(None) };
-        self.items.pop_front_if(|item| item.location == change.location);
+        self.items.take(&change.location);
         Ok(Some((change.location, if change.at > 0 { change.new } else { change.old })))
-    }
-
-    /// Reads more of the base; `false` if there is no more.
-    async fn read_on(&mut self, archive: &Archive) -> Result<bool, Error> {
-        if self.frames.is_empty() {
-            let Some(name) = self.parts.pop_front() else { return Ok(false) };
-            let part =
-                Arc::new(archive.open(&name).await.inspect_err(|error| archive.avoid(error))?);
-            self.frames = part.frames().map(|frame| (Arc::clone(&part), frame)).collect();
-        }
-        let frames: Vec<_> = self.frames.drain(..FRAMES.min(self.frames.len())).collect();
-        let items = archive.read(&frames).await?;
-        self.items = items.into_iter().filter(|item| self.range.holds(&item.location)).collect();
-        Ok(true)
     }
 }
 

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use stator_model::lives::LifeId;
 use stator_model::{
-    BackupId, BackupKind, BackupState, NodeId, ObjectStore, PartitionId, RecoveryDays, TableId,
-    TableSize, UnixMillis,
+    BackupId, BackupKind, BackupState, Difference, NodeId, ObjectStore, PartitionId, RecoveryDays,
+    TableId, TableSize, UnixMillis,
 };
 
 /// Backups of a cluster, at most: every node has all their records in memory.
@@ -32,6 +32,10 @@ pub struct LaterClaim {
 pub enum ArchiveCommand {
     /// A node has found this.
     NoteLaterClaim(LaterClaim),
+    /// A proof has found this.
+    NoteDifference(Difference),
+    /// An operator has dealt with the difference of a table.
+    ReleaseDifference(TableId),
     /// The store of this name is so.
     PutStore(Arc<ObjectStore>),
     /// The same, though the store is in use and gets another URI: its objects were copied there.

@@ -19,6 +19,7 @@ mod access_key;
 mod archive;
 mod balance;
 mod clock;
+mod differences;
 mod due;
 mod indexes;
 mod job;

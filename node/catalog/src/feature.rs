@@ -89,6 +89,8 @@ impl FeatureLevel {
     pub const PAUSED_EXPIRY: Self = Self(15);
     /// A step of the clocks is held until the catalog accepts it.
     pub const STEADY_TIME: Self = Self(15);
+    /// Bases are proved: a list of parts may mark a break, and the catalog notes differences.
+    pub const PROOFS: Self = Self(15);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(16);
 

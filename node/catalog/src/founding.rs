@@ -75,6 +75,7 @@ impl Founding {
             is_balance_paused: false,
             unchecked_tables: Vec::new(),
             later_claims: Vec::new(),
+            differences: Vec::new(),
             clock_steps: Vec::new(),
             cluster: self.cluster,
             node: founder,

@@ -176,6 +176,8 @@ pub struct Meta {
     pub unchecked_tables: Vec<TableId>,
     /// See [`Catalog::later_claims`](crate::Catalog::later_claims).
     pub later_claims: Vec<LaterClaim>,
+    /// See [`Catalog::differences`](crate::Catalog::differences).
+    pub differences: Vec<stator_model::Difference>,
     /// See [`Catalog::clock_steps`](crate::Catalog::clock_steps).
     pub clock_steps: Vec<ClockStep>,
 }

@@ -72,6 +72,11 @@ impl AdminCli {
                     CheckArchive { cluster: cluster.clone(), table: table.clone(), after: None };
                 self.check_archive(plain(object_store)?, step).await
             }
+            ArchiveCommand::Release { table } => {
+                self.client.release_difference(plain(table)?).await?;
+                self.done(|| format!("no difference of {table} is kept"));
+                Ok(ExitCode::SUCCESS)
+            }
         }
     }
 
@@ -90,7 +95,7 @@ impl AdminCli {
                 report(&format!("{}: {objects} objects so far", position.table));
             } else {
                 let done = std::mem::take(&mut sum);
-                is_damaged |= !done.unreadable.is_empty();
+                is_damaged |= !done.unreadable.is_empty() || done.difference.is_some();
                 is_damaged |= done.promises.iter().any(|it| it.problem.is_some());
                 self.show(&done, || findings(&position, &done));
             }
@@ -104,7 +109,7 @@ impl AdminCli {
 }
 
 fn findings(CheckPosition { table, table_id, .. }: &CheckPosition, found: &Checked) -> String {
-    let Checked { objects, bytes, unreadable, restorable, promises, .. } = found;
+    let Checked { objects, bytes, unreadable, restorable, promises, difference, .. } = found;
     let head = format!(
         "{table} ({table_id}): {objects} objects, {bytes} bytes, {} damaged or missing",
         unreadable.len()
@@ -113,7 +118,8 @@ fn findings(CheckPosition { table, table_id, .. }: &CheckPosition, found: &Check
     let none = restorable.is_empty() && promises.is_empty();
     let none = none.then(|| "no second can be restored".to_owned());
     let lines = [head].into_iter().chain(unreadable.clone()).chain(times).chain(none);
-    lines.chain(promises.iter().map(promise)).collect::<Vec<_>>().join("\n  ")
+    let lines = lines.chain(promises.iter().map(promise));
+    lines.chain(difference.iter().map(ToString::to_string)).collect::<Vec<_>>().join("\n  ")
 }
 
 fn promise(Promise { backup, problem }: &Promise) -> String {
@@ -155,6 +161,7 @@ pub(super) fn notes(tables: &[Table]) -> impl Iterator<Item = String> {
             format!("its time to live on {attribute} is paused until `restore release-expiry`")
         });
         recovery
+            .chain(table.difference.iter().map(ToString::to_string))
             .chain(restore)
             .chain(paused)
             .chain(warnings)
@@ -162,7 +169,11 @@ pub(super) fn notes(tables: &[Table]) -> impl Iterator<Item = String> {
     })
 }
 
-fn recovery(Recovery { window, behind, gap, .. }: &Recovery) -> Vec<String> {
+fn recovery(Recovery { window, behind, gap, proved, .. }: &Recovery) -> Vec<String> {
+    let proved = match proved {
+        Some(at) => Some(format!("was last proved equal to its archive at {}", UnixMillis(*at))),
+        None => window.map(|_| "is not proved equal to its archive yet".to_owned()),
+    };
     let window = window.map(|it| format!("can be restored {}", period(it)));
     let window = window.unwrap_or_else(|| "no second is known that can be restored".to_owned());
     let behind = behind.as_ref().map(|Behind { since, why, kept_until }| {
@@ -172,7 +183,7 @@ fn recovery(Recovery { window, behind, gap, .. }: &Recovery) -> Vec<String> {
         )
     });
     let gap = gap.map(|it| format!("the archive has a gap {}", period(it)));
-    [window].into_iter().chain(behind).chain(gap).collect()
+    [window].into_iter().chain(behind).chain(gap).chain(proved).collect()
 }
 
 fn restore(restore: &Restoring, partitions: usize) -> String {

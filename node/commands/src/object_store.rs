@@ -57,6 +57,7 @@ fn declaration(options: &PutStore) -> Result<DeclareStore, Error> {
             uploads_per_second: options.uploads_per_second,
             upload_every: options.upload_every.clone(),
         }),
+        proofs: options.no_proofs.then_some(false),
         recover_from: options.recover_from.clone(),
     };
     let credentials = match options.uri.parse() {

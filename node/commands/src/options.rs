@@ -25,9 +25,10 @@ pub enum AdminCommand {
     Status,
     /// List the background tasks of all nodes, with their progress and their last error
     Tasks,
-    /// Check all files and compare all replicas now, and wait for the result
+    /// Check all files and compare all replicas and archives now, and wait for the result
     ///
-    /// What is damaged is rebuilt. The exit code is 1 if something could not be checked or decided. Ctrl-C does not stop the scrub.
+    /// What is damaged is rebuilt. The exit code is 1 if something could not be checked or decided, or a table differs from its
+    /// archive. Ctrl-C does not stop the scrub.
     Scrub,
     /// Show the live and dead bytes of each table on each node
     Storage,

@@ -55,6 +55,7 @@ pub(super) fn status(
     rows.extend(clocks(status, nodes).into_iter().map(|line| ("  clock", line)));
     rows.extend(failing.into_iter().map(|task| ("  failing task", task)));
     rows.extend(unchecked(status).map(|tables| ("unchecked tables", tables)));
+    rows.extend(status.differences.iter().map(|it| ("difference", it.to_string())));
     if !status.paused_expiry.is_empty() {
         let (names, program) = (status.paused_expiry.join(", "), program());
         rows.push((

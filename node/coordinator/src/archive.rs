@@ -3,6 +3,7 @@
 //! | work | done by | module |
 //! |---|---|---|
 //! | packs of changes, and bases | the leaders of a table's partitions | `packs`, `bases` |
+//! | whether a table and its archive are equal | the same | `proofs` |
 //! | whether the cluster may write in a store | each node | `claims` |
 //! | packs that tables share; their merge | each node; the leader of the catalog | `sharing` |
 //! | whether the store has what is promised | the leader of the catalog | `promises`, `losses` |
@@ -26,7 +27,9 @@ mod packs;
 mod period;
 mod probe;
 mod promises;
+mod proofs;
 mod question;
+mod reading;
 pub(crate) mod restore;
 pub(crate) mod sharing;
 mod source;
@@ -48,6 +51,7 @@ pub(crate) use self::moves::{Unmoved, check_move};
 pub(crate) use self::period::period;
 pub use self::probe::probe;
 pub(crate) use self::promises::{promised_tables, promises};
+pub use self::proofs::{Proved, prove_now};
 pub use self::question::answer;
 pub use self::source::{Source, Unrestorable, Wanted, find, lost};
 pub(crate) use self::source::{by_id, check_clear, described, own_unclear, recorded};

@@ -1,4 +1,5 @@
-//! Looks for damage that no read has met: in the files of this node, and between the replicas of the partitions that it leads.
+//! Looks for damage that no read has met: in the files of this node, and between the replicas of the partitions that it leads. If
+//! an operator asks, these partitions are compared with their archives, too.
 //!
 //! Each file and each partition has its hour of the week, by its id. So the work is spread, and a restart loses no schedule.
 
@@ -17,6 +18,8 @@ use stator_store::TableFile;
 use self::compare::Outcome;
 pub(crate) use self::question::healthy_replicas;
 pub use self::question::{answer, begin, progress};
+use crate::archive::{self, Proved};
+use crate::base::task::with_table;
 use crate::{Environment, Task};
 
 const HOURS_OF_WEEK: u64 = 7 * 24;
@@ -103,10 +106,29 @@ async fn round(env: &impl Environment, scope: Scope, undecided: &mut BTreeSet<Pa
             undecided.insert(partition);
             Task::Scrub.retries(env, why.clone());
         }
-        count(&mut progress, outcome);
+        // A leader that differs from its followers would differ from the archive, too.
+        let is_proved = scope == Scope::All && matches!(outcome, Outcome::Sound);
+        count(&mut progress, if is_proved { prove(env, partition).await } else { outcome });
         show(env, scope, &progress);
     }
     show(env, scope, &ScrubProgress { is_running: false, ..progress });
+}
+
+async fn prove(env: &impl Environment, partition: PartitionId) -> Outcome {
+    let name = env.view(|view| with_table(&view.catalog, partition));
+    let why = match archive::prove_now(env, partition).await {
+        None | Some(Ok(Proved::Equal(_))) => return Outcome::Sound,
+        Some(Ok(Proved::Differs(items))) => {
+            return Outcome::Undecided(format!(
+                "{name} differs from its archive in {items} of its items: `admin status` has keys"
+            ));
+        }
+        Some(Ok(Proved::Incomparable)) => {
+            "the archive has no base from which its log leads to the present".to_owned()
+        }
+        Some(Err(why)) => why,
+    };
+    Outcome::Unchecked(format!("{name} was not compared with its archive: {why}"))
 }
 
 fn count(progress: &mut ScrubProgress, outcome: Outcome) {

@@ -4,7 +4,9 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use crate::{DescriptionVersion, PartitionId, TableDescription, TableId, Timestamp, UnixMillis};
+use crate::{
+    DescriptionVersion, Hidden, PartitionId, TableDescription, TableId, Timestamp, UnixMillis,
+};
 
 /// Milliseconds of a day.
 pub const DAY_MILLIS: u64 = 24 * 60 * 60 * 1000;
@@ -40,6 +42,40 @@ pub struct Archiving {
     pub since: DescriptionVersion,
     /// When point-in-time recovery was enabled, if it is.
     pub recovery_enabled: Option<UnixMillis>,
+}
+
+/// A proof has found that a table and its archive differ (ADR 55).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Difference {
+    /// The table.
+    pub table: TableId,
+    /// The items lie between these two hashes of partition keys.
+    pub hashes: (u64, u64),
+    /// The last second that is restored from the older base. It stays restorable until an operator releases it.
+    pub second: UnixMillis,
+    /// The keys of some of the items, in DynamoDB JSON. Long ones are cut.
+    pub keys: Hidden<Vec<String>>,
+}
+
+impl Difference {
+    /// Keys that it names, at most.
+    pub const KEYS: usize = 5;
+
+    /// With a later finding in the same table.
+    pub fn merge(&mut self, later: &Self) {
+        self.hashes = (self.hashes.0.min(later.hashes.0), self.hashes.1.max(later.hashes.1));
+        self.second = self.second.min(later.second);
+        for key in &later.keys.0 {
+            if self.keys.0.len() < Self::KEYS && !self.keys.0.contains(key) {
+                self.keys.0.push(key.clone());
+            }
+        }
+    }
+
+    /// Its hashes, for people.
+    pub fn range(&self) -> String {
+        format!("{:016x}-{:016x}", self.hashes.0, self.hashes.1)
+    }
 }
 
 /// The id of a cluster.

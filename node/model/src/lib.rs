@@ -29,6 +29,7 @@ pub mod binary;
 mod build;
 pub mod clock;
 pub mod definition;
+mod fingerprint;
 pub mod global_index;
 pub mod history;
 pub mod id;
@@ -67,11 +68,12 @@ pub mod value;
 pub mod vector;
 
 pub use archive::{
-    ArchivedTable, Archiving, Backup, BackupId, BackupKind, BackupState, ClusterId, Loading,
-    RecoveryDays, Restore, TableSize, Until,
+    ArchivedTable, Archiving, Backup, BackupId, BackupKind, BackupState, ClusterId, Difference,
+    Loading, RecoveryDays, Restore, TableSize, Until,
 };
 pub use build::{to_item, to_item_of};
 pub use definition::{Mismatch, TableDefinition, TableDraft};
+pub use fingerprint::Fingerprint;
 pub use global_index::{Filling, GlobalIndex};
 pub use history::{TableHistory, UnitChanges, Warmth};
 pub use id::{

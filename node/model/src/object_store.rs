@@ -43,6 +43,8 @@ pub struct ObjectStore {
     pub limits: StoreLimits,
     /// What becomes of a new table of which it has an archive from another cluster.
     pub recover_from: RecoverFrom,
+    /// Whether tables are compared with their archives in it.
+    pub has_proofs: bool,
 }
 
 /// How requests to S3 are made.
@@ -181,6 +183,7 @@ impl ObjectStore {
             credentials: Hidden::default(),
             keys: Hidden::default(),
             limits: StoreLimits::default(),
+            has_proofs: true,
             recover_from: RecoverFrom::default(),
         }
     }

@@ -222,6 +222,8 @@ defects! {
     SharedPackSweptEarly,
     /// Retention keeps the bases of a backup, and not the log that leads to its instant.
     NeededLogDeleted,
+    /// A proof takes each part of a base for read at the moment at which the base began.
+    ProofIgnoresLaterWrites,
     /// A table that is restored takes a put of the restore that comes after its end.
     LateLoadTaken,
 

@@ -443,7 +443,9 @@ impl Environment for Surroundings {
                 inner.traces.strange = Some(format!("{what} of {from} is not understood: {error}"));
             }
             // Neither the bucket nor the stores of the simulator lose anything.
-            Observation::BackupDamaged { .. } | Observation::Diverged(_) => {
+            Observation::BackupDamaged { .. }
+            | Observation::Diverged(_)
+            | Observation::ArchiveDiffers { .. } => {
                 inner.traces.strange = Some(format!("{what:?}"))
             }
             Observation::Expired => inner.traces.about.expired += 1,

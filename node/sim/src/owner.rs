@@ -10,7 +10,8 @@ use stator_coordinator::archive::{self, Freshness, Source, Wanted, Window};
 use stator_coordinator::items::Sent;
 use stator_coordinator::tables::{self, propose};
 use stator_model::{
-    GlobalIndex, TableDefinition, TableDescription, TableOwner, TableSettings, UnixMillis,
+    GlobalIndex, PartitionId, TableDefinition, TableDescription, TableOwner, TableSettings,
+    UnixMillis,
 };
 use stator_operation::put_item::PutItem;
 use stator_operation::{Operation, Request};
@@ -30,6 +31,8 @@ pub enum Wish {
     Window(Arc<TableDescription>, Freshness),
     /// What there is to restore; and a new table with that, if there is a name for it.
     Restore(Wanted, Option<String>),
+    /// What `admin scrub` has a leader do for the archive.
+    Prove(Vec<PartitionId>),
     /// Not the owner's: puts of a restore arrive once more, long after its end.
     LatePuts(Vec<PutItem>),
     /// Nor this: the time for a round of housekeeping has come.
@@ -48,6 +51,8 @@ pub enum Statement {
     Source(Wanted, Box<Source>),
     /// The archive of the table of this name has a gap up to this moment.
     Gap(String, UnixMillis),
+    /// A partition is equal to its archive.
+    Proved,
     /// Something has failed, and is tried again.
     Problem(String),
 }
@@ -58,6 +63,7 @@ impl fmt::Display for Statement {
             Self::Window(table, window) => write!(f, "{} has {window:?}", table.name),
             Self::Source(_, source) => write!(f, "{:?}", source.restore),
             Self::Gap(table, to) => write!(f, "{table} has a gap up to {to:?}"),
+            Self::Proved => f.write_str("a partition is proved"),
             Self::Problem(problem) => f.write_str(problem),
         }
     }
@@ -74,6 +80,7 @@ impl Wish {
                 format!("{} at {at:?} into {into:?}", table.name)
             }
             Self::Restore(wanted, into) => format!("{wanted:?} into {into:?}"),
+            Self::Prove(partitions) => format!("proofs of {partitions:?}"),
             Self::LatePuts(puts) => format!("{} late puts", puts.len()),
             Self::Job(_, body) => body.clone(),
             Self::Housekeeping => "housekeeping".to_owned(),
@@ -110,6 +117,16 @@ impl Wish {
             Self::Job(operation, body) => {
                 let request = Request::parse(operation, body.as_bytes()).expect("it is a request");
                 let _ = tables::change(here, request, Sent::new(operation, body.as_bytes())).await;
+            }
+            Self::Prove(partitions) => {
+                for partition in partitions {
+                    // A difference is an observation, and fails the run.
+                    if let Some(Ok(archive::Proved::Equal(_))) =
+                        archive::prove_now(here, partition).await
+                    {
+                        here.says(Statement::Proved);
+                    }
+                }
             }
             Self::Housekeeping => _ = archive::keep_house(here).await,
             Self::AcceptClock => {

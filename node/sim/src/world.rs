@@ -196,7 +196,9 @@ impl<'a> World<'a> {
     /// The first violation.
     pub fn run(mut self) -> Result<Summary, Violation> {
         if self.plan.archive.is_some_and(|it| it.puts_disks_back) {
-            return self.put_disks_back().map(|()| self.summary);
+            self.put_disks_back()?;
+            let archive = self.archived.map(|it| it.watch.figures).unwrap_or_default();
+            return Ok(Summary { archive, ..self.summary });
         }
         if self.plan.formed {
             self.form()?;

@@ -76,6 +76,9 @@ pub struct RecoveryStatus {
     /// The last time of which the archive lacks changes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_gap: Option<GapStatus>,
+    /// All partitions of the table were found equal to the archive at this time, or later.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_proved_date_time: Option<Time>,
 }
 
 /// A time to which a table cannot be restored.

@@ -9,6 +9,7 @@ use crate::kinds::{BACKUPS_HEALTHY, GapStatus, RecoveryStatus, TableObjectStatus
 
 /// How old `latestRestorableDateTime` may be. Each change of it is a write to the API server.
 const LATEST_AGE: SignedDuration = SignedDuration::from_mins(4);
+const DIFFERS: &str = "ArchiveDiffers";
 
 /// Takes over what the nodes say of the archive of a table.
 pub(super) fn describe(
@@ -20,23 +21,31 @@ pub(super) fn describe(
     let before = status.continuous_backups.take().unwrap_or_default();
     let conditions = status.conditions.clone();
     status.conditions.retain(|it| it.type_ != BACKUPS_HEALTHY);
-    let Some(recovery) = &there.recovery else { return };
+    status.continuous_backups = there.recovery.as_ref().map(|it| window(it, before));
+    let differs = there.difference.as_ref().map(|it| (false, DIFFERS, it.to_string()));
+    let archive = there.recovery.as_ref().zip(status.continuous_backups.as_ref());
+    let health = archive.map(|(recovery, window)| health(recovery, window));
+    if let Some((is_healthy, reason, text)) = differs.or(health) {
+        let healthy = (BACKUPS_HEALTHY, is_healthy);
+        status.conditions.push(condition(healthy, (reason, &text), &conditions, generation, now));
+    }
+}
+
+fn window(recovery: &Recovery, before: RecoveryStatus) -> RecoveryStatus {
     // While some partition does not answer, the nodes do not know the window.
     let known = before.earliest_restorable_date_time.zip(before.latest_restorable_date_time);
     let now_known = recovery.window.map(|it| (time(it.from), time(it.to)));
     let (earliest, latest) = now_known.or(known.filter(|_| !recovery.starting)).unzip();
-    let window = RecoveryStatus {
+    let proved = before.last_proved_date_time.filter(|_| recovery.window.is_none());
+    RecoveryStatus {
+        last_proved_date_time: recovery.proved.map(time).or(proved),
         earliest_restorable_date_time: earliest,
         latest_restorable_date_time: latest,
         last_gap: recovery
             .gap
             .map(|it| GapStatus { from: time(it.from), to: time(it.to) })
             .or(before.last_gap),
-    };
-    let (is_healthy, reason, text) = health(recovery, &window);
-    let healthy = (BACKUPS_HEALTHY, is_healthy);
-    status.conditions.push(condition(healthy, (reason, &text), &conditions, generation, now));
-    status.continuous_backups = Some(window);
+    }
 }
 
 fn health(recovery: &Recovery, window: &RecoveryStatus) -> (bool, &'static str, String) {
@@ -66,7 +75,11 @@ pub(super) fn is_outdated(status: &TableObjectStatus, there: &api::Table, now: T
     let latest =
         |it: &TableObjectStatus| it.continuous_backups.clone()?.latest_restorable_date_time;
     let age = latest(status).zip(latest(&new)).map(|(old, new)| new.0.duration_since(old.0));
-    reason(status) != reason(&new) || gap(status) != gap(&new) || age > Some(LATEST_AGE)
+    let keys = |status| healthy(status).filter(|it| it.reason == DIFFERS).map(|it| &it.message);
+    reason(status) != reason(&new)
+        || keys(status) != keys(&new)
+        || gap(status) != gap(&new)
+        || age > Some(LATEST_AGE)
 }
 
 fn gap(status: &TableObjectStatus) -> Option<&GapStatus> {
@@ -78,16 +91,17 @@ pub(super) fn warnings(
     before: &TableObjectStatus,
     status: &TableObjectStatus,
 ) -> Vec<(&'static str, String)> {
-    let behind = |status| healthy(status).filter(|it| it.reason == "ArchiveBehind");
-    let fell_behind = behind(status).filter(|_| behind(before).is_none());
+    let new_reason = ["ArchiveBehind", DIFFERS].into_iter().find_map(|reason| {
+        let with = |status| healthy(status).filter(|it| it.reason == reason);
+        with(status).filter(|_| with(before).is_none()).map(|it| (reason, it.message.clone()))
+    });
     let new_gap = gap(status).filter(|it| gap(before) != Some(it)).map(|GapStatus { from, to }| {
         let (from, to) = (from.0, to.0);
         format!(
             "the archive lacks changes from {from} to {to}: no second in between can be restored"
         )
     });
-    let fell_behind = fell_behind.map(|it| ("ArchiveBehind", it.message.clone()));
-    fell_behind.into_iter().chain(new_gap.map(|text| ("ArchiveGap", text))).collect()
+    new_reason.into_iter().chain(new_gap.map(|text| ("ArchiveGap", text))).collect()
 }
 
 #[cfg(test)]
@@ -101,7 +115,7 @@ mod tests {
     fn table(recovery: Value) -> api::Table {
         serde_json::from_value(json!({
             "name": "orders", "arn": "arn", "status": "ACTIVE", "owner": "api", "partitions": 1, "withoutLeader": 0, "created": 0,
-            "recovery": recovery,
+            "difference": recovery.get("difference"), "recovery": recovery,
         }))
         .unwrap()
     }
@@ -137,6 +151,17 @@ mod tests {
         let (_, _, warnings) = follow(status, gap.clone());
         assert!(warnings[0].contains("from 1970-01-01T00:01:00Z to 1970-01-01T00:02:00Z"));
         assert_eq!(follow(status, gap), quiet(false, "True ArchiveCurrent"));
+        let difference = json!({"table": "orders", "range": "0-f", "keys": ["k"], "second": 0});
+        let differs = json!({"days": 35, "proved": 5_000, "difference": difference});
+        let (is_due, reason, warnings) = follow(status, differs.clone());
+        let proved = status.continuous_backups.clone().unwrap().last_proved_date_time;
+        assert_eq!(proved, Some(time(5_000)));
+        assert_eq!((is_due, &*reason), (true, "False ArchiveDiffers"));
+        assert!(
+            warnings[0].contains("orders differs from its archive in the range 0-f, such as at k;")
+        );
+        assert_eq!(follow(status, differs), quiet(false, "False ArchiveDiffers"));
+        assert_eq!(follow(status, up_to(603)), quiet(true, "True ArchiveCurrent"));
         let starting = json!({"days": 35, "starting": true});
         assert_eq!(follow(status, starting), quiet(true, "False ArchiveStarting"));
         assert_eq!(follow(status, Value::Null), quiet(true, ""));

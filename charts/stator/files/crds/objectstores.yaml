@@ -111,6 +111,11 @@ spec:
                     minimum: 1.0
                     type: integer
                 type: object
+              proofs:
+                description: >-
+                  If false, tables are not compared with their archives, which saves reading
+                  those back. They are if absent.
+                type: boolean
               recoverFrom:
                 description: |-
                   What happens to a new table with point-in-time recovery if the store has a table of its name from another cluster. With the id of that

@@ -905,6 +905,12 @@ spec:
                     - from
                     - to
                     type: object
+                  lastProvedDateTime:
+                    description: >-
+                      All partitions of the table were found equal to the archive at this time, or
+                      later.
+                    format: date-time
+                    type: string
                   latestRestorableDateTime:
                     description: The latest, updated every few minutes.
                     format: date-time

@@ -11,7 +11,7 @@ use stator_e2e::client::{make_table, until_active};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::random::{Random, seed};
 use stator_e2e::run::cases;
-use stator_e2e::wait::eventually;
+use stator_e2e::wait::{eventually, until_ok};
 use stator_e2e::writers::{PK, SK};
 use tempfile::TempDir;
 
@@ -33,9 +33,10 @@ enum Step {
     LetADayPass,
     PutDisksBack,
     JumpTheClock,
+    Scrub,
 }
 
-const STEPS: [Step; 11] = [
+const STEPS: [Step; 12] = [
     Step::BackUp,
     Step::Rehearse,
     Step::LoseAllDisks,
@@ -47,6 +48,7 @@ const STEPS: [Step; 11] = [
     Step::LetADayPass,
     Step::PutDisksBack,
     Step::JumpTheClock,
+    Step::Scrub,
 ];
 
 /// A backup, by the id of its cluster and its own.
@@ -138,6 +140,10 @@ impl World {
     async fn take(&mut self, step: Step) {
         match step {
             Step::BackUp => self.back_up().await,
+            Step::Scrub => {
+                // It waits for a new base if an object was removed.
+                until_ok(LIMIT, async || self.cluster.try_admin(0, "scrub").await).await;
+            }
             Step::Rehearse => {
                 let number = self.number();
                 let rehearsal = self.other(&id(number)).await;
@@ -248,6 +254,7 @@ impl World {
         let fresh = self.other(&id(number)).await;
         // The running cluster checks too, with all that it has in memory.
         let own = run(&self.cluster, "archive check").await;
+        assert!(own.lines.iter().all(|table| table["difference"].is_null()), "{own:?}");
         let promises = own.lines.iter().flat_map(|it| it["promises"].as_array().unwrap());
         let kept = promises.filter(|it| it["problem"].is_null() && it["backup"].is_string());
         let named = |cluster: &str, backup: &Value| {

@@ -72,6 +72,9 @@ async fn a_table_that_is_restored_from_the_archive_of_a_lost_region_is_no_member
     })
     .await;
 
+    until_ok(LIMIT, async || world[1].try_admin(0, "scrub").await).await;
+    assert!(world[1].admin(0, "status").await["differences"].is_null());
+
     let lost = world.id(1).to_owned();
     world[1].kill(0).await;
     first.delete("own").await;

@@ -186,6 +186,7 @@ impl World {
         self.ask("DeleteTable", json!({})).await;
         (self.table, self.stream) = (target, None);
         self.until_active().await;
+        self.enable_recovery().await;
     }
 
     /// In order, and one at a time.

@@ -101,8 +101,16 @@ impl World {
         };
         world.ask("CreateTable", table).await;
         world.until_active().await;
+        world.enable_recovery().await;
         world.change_much().await;
         world
+    }
+
+    /// The scrub at the end then compares the table with its archive.
+    pub(super) async fn enable_recovery(&self) {
+        let enabled = json!({"PointInTimeRecoveryEnabled": true});
+        self.ask("UpdateContinuousBackups", json!({"PointInTimeRecoverySpecification": enabled}))
+            .await;
     }
 
     /// Notes a step, for the report of a failure.
@@ -212,6 +220,8 @@ impl World {
     pub(super) async fn finish(mut self) -> f64 {
         let scrub = until_ok(LIMIT, async || self.cluster.try_admin(0, "scrub").await).await;
         assert_eq!(scrub.to_string().matches(r#""found":[]"#).count(), NODES, "{scrub}");
+        let status = self.cluster.admin(0, "status").await;
+        assert!(status.get("differences").is_none(), "{status}");
         self.cluster.assert_sound();
         self.follower_reads
     }

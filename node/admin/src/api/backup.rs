@@ -196,6 +196,39 @@ pub struct Recovery {
     pub behind: Option<Behind>,
     /// The last time of which changes are missing. No second in it can be restored.
     pub gap: Option<Period>,
+    /// All its partitions were found equal to the archive at this moment or later; absent if some never was, or does not answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proved: Option<u64>,
+}
+
+/// A table differs from its archive, and no operator has released that.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Difference {
+    /// The name of the table.
+    pub table: String,
+    /// The first and the last hash of the partitions that differ, in hexadecimal.
+    pub range: String,
+    /// The keys of up to five items that differ, in DynamoDB JSON. Long ones are cut.
+    pub keys: Vec<String>,
+    /// A restore of this second gives the items as the archive had them. It stays possible until the release.
+    pub second: u64,
+}
+
+impl std::fmt::Display for Difference {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { table, range, keys, second } = self;
+        write!(f, "table {table} differs from its archive in the range {range}")?;
+        if !keys.is_empty() {
+            write!(f, ", such as at {}", keys.join(", "))?;
+        }
+        let second = stator_model::UnixMillis(*second);
+        write!(
+            f,
+            "; restore it to {second} to get the archive's items, compare them, then run `admin archive release {table}`"
+        )
+    }
 }
 
 /// Changes of a table have waited for more than a minute to be uploaded.

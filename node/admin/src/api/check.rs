@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Period;
+use super::{Difference, Period};
 
 /// One step of a check. It reads objects of one table for some seconds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,6 +51,9 @@ pub struct Checked {
     /// Then also: the backups of the table that the cluster has in this store, and its window of recovery.
     #[serde(default)]
     pub promises: Vec<Promise>,
+    /// Then also: what a proof has found, until an operator releases it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub difference: Option<Difference>,
 }
 
 /// A backup or a window of recovery, compared with the bucket.

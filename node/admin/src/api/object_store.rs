@@ -62,6 +62,9 @@ pub struct StoreSettings {
     /// How much each node uploads.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limits: Option<UploadLimits>,
+    /// If false, tables are not compared with their archives, which saves reading those back. They are if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub proofs: Option<bool>,
     /// What happens to a new table with point-in-time recovery if the store has a table of its name from another cluster. With the id of that
     /// cluster the table is restored, with `None` it begins empty. If absent, it is not created.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -199,6 +202,7 @@ impl DeclareStore {
                 keys: Hidden(keys),
                 limits,
                 recover_from,
+                has_proofs: self.spec.proofs != Some(false),
             }),
             (_, violations) => Err(violations),
         }

@@ -27,7 +27,8 @@ pub struct NodeScrub {
     pub progress: Option<ScrubProgress>,
 }
 
-/// How far a node is. It reads its own files, and compares the replicas of the partitions that it leads.
+/// How far a node is. It reads its own files, and compares the replicas of the partitions that it leads with each other
+/// and with the archive.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]

@@ -49,6 +49,9 @@ pub struct Table {
     /// Its point-in-time recovery, if it has that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recovery: Option<Recovery>,
+    /// How it differs from its archive, if it does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub difference: Option<super::Difference>,
     /// The restore that fills it, until it has all items.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Restoring>,

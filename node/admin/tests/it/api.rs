@@ -33,6 +33,7 @@ fn answers_are_this_json() {
         possible_level: 3,
         unchecked_tables: Vec::new(),
         paused_expiry: Vec::new(),
+        differences: Vec::new(),
         clocks: Default::default(),
         throughput: Throughput::Enforce,
         catalog_leader: None,
@@ -121,6 +122,7 @@ fn commands_are_this_json() {
 fn tables_are_this_json() {
     let table = |owner, item_count| Table {
         paused_expiry: None,
+        difference: None,
         policy_warnings: Vec::new(),
         manifest: None,
         name: "orders".to_owned(),

@@ -6,6 +6,7 @@ mod instants;
 mod keys;
 mod late;
 mod ownership;
+mod proofs;
 mod shared;
 mod table;
 mod verify;

@@ -22,7 +22,7 @@ impl Tables {
         let mut all: Vec<_> = (1..count).map(|it| first.neighbour(seed, it, ring)).collect();
         all.insert(0, first);
         all.iter_mut().for_each(|table| table.bases(true));
-        let needs = vec![Needs { from: Some(all[0].now()), instants: Vec::new() }; all.len()];
+        let needs = vec![Needs { from: Some(all[0].now()), ..Needs::default() }; all.len()];
         Self { all, needs, ring }
     }
 

@@ -9,7 +9,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use bytes::Bytes;
 use futures_util::FutureExt;
 use stator_archive::{
-    Archive, Bucket, Change, Error, MemoryBucket, Pack, RolledShares, Sizes, in_memory,
+    Archive, BaseWriter, Bucket, Change, Comparison, Error, MemoryBucket, Pack, Proof,
+    RolledShares, Sizes, in_memory,
 };
 use stator_model::binary::BinaryItem;
 use stator_model::{
@@ -29,6 +30,11 @@ pub(crate) type Items = Vec<(Location, BinaryItem)>;
 /// A bucket in memory has done what it is asked at once.
 pub(crate) fn done<T>(work: impl Future<Output = T>) -> T {
     work.now_or_never().unwrap()
+}
+
+pub(crate) fn complete(mut proof: Proof<'_>) -> Comparison {
+    while done(proof.step()).unwrap().is_some() {}
+    proof.finish()
 }
 
 /// The seeds of a test: `STATOR_SEED`, or so many times `STATOR_CASES`.
@@ -52,7 +58,7 @@ pub(crate) struct Table {
     pub(crate) highest: Timestamp,
     /// All changes, in their order.
     pub(crate) changes: Vec<Change>,
-    items: BTreeMap<Location, BinaryItem>,
+    pub(crate) items: BTreeMap<Location, BinaryItem>,
     partitions: Vec<Partition>,
 }
 
@@ -188,6 +194,24 @@ impl Table {
 
     /// A base of some partition, or of each, while writes go on.
     pub(crate) fn bases(&mut self, of_all: bool) {
+        self.bases_with(of_all, |_| {});
+    }
+
+    /// A base of each partition, and what their proofs have found.
+    pub(crate) fn proved_bases(&mut self) -> Vec<Comparison> {
+        self.wait(1);
+        let mut all = Vec::new();
+        self.bases_with(true, |base| {
+            let found = complete(base.proof().unwrap());
+            if found.differing > 0 {
+                base.mark_as_break();
+            }
+            all.push(found);
+        });
+        all
+    }
+
+    fn bases_with(&mut self, of_all: bool, mut before_finish: impl FnMut(&mut BaseWriter<'_>)) {
         let one = self.random.usize(..self.partitions.len());
         for at in (0..self.partitions.len()).filter(|at| of_all || *at == one) {
             let mut left = self.partitions[at].range.clone();
@@ -209,6 +233,7 @@ impl Table {
                 items.iter().for_each(|(location, item)| base.push(location, item.bytes().clone()));
                 done(base.put_part(end, (at, at))).unwrap();
             }
+            before_finish(&mut base);
             done(base.finish()).unwrap();
         }
     }

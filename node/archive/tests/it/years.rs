@@ -110,7 +110,7 @@ fn small_packs_go_an_hour_after_they_were_rolled_up_and_a_late_one_stays() {
 fn nothing_is_deleted_while_something_that_is_needed_is_damaged() {
     let mut table = Table::new(1, &[]);
     table.bases(true);
-    let needs = Needs { from: None, instants: vec![Until::At(table.highest)] };
+    let needs = Needs { instants: vec![Until::At(table.highest)], ..Needs::default() };
     table.write(10);
     table.upload();
     done(table.bucket.delete(&table.objects("/parts/")[0])).unwrap();
@@ -129,6 +129,6 @@ fn an_archive_whose_uploads_stand_still_keeps_its_end() {
     table.upload();
     let expected = table.expected(&KeyRange::ALL, table.highest);
     table.wait(100 * DAY);
-    keep_house(&table, &Needs { from: Some(table.now()), instants: Vec::new() });
+    keep_house(&table, &Needs { from: Some(table.now()), ..Needs::default() });
     assert_eq!(table.restored(&KeyRange::ALL, Until::End), Ok(expected));
 }

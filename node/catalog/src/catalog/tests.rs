@@ -533,6 +533,7 @@ fn keys_of_records_are_golden() {
         is_balance_paused: false,
         unchecked_tables: Vec::new(),
         later_claims: Vec::new(),
+        differences: Vec::new(),
         clock_steps: Vec::new(),
         throughput: stator_model::ThroughputMode::Ignore,
         cluster: [0; 16],

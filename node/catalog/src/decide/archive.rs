@@ -36,6 +36,7 @@ impl Catalog {
     ) -> Result<Decision, Refusal> {
         if let ArchiveCommand::PutStore(store) | ArchiveCommand::MoveStore(store) = command {
             self.check_level(store.s3 != S3Options::default(), FeatureLevel::S3_OPTIONS)?;
+            self.check_level(!store.has_proofs, FeatureLevel::PROOFS)?;
         }
         match command {
             ArchiveCommand::MoveStore(store) if self.object_store(&store.name).is_some() => {
@@ -45,6 +46,8 @@ impl Catalog {
                 self.put_store(store)
             }
             ArchiveCommand::NoteLaterClaim(claim) => self.note_later_claim(*claim),
+            ArchiveCommand::NoteDifference(found) => self.note_difference(found),
+            ArchiveCommand::ReleaseDifference(table) => self.release_difference(*table),
             ArchiveCommand::DeleteStore(name) => self.delete_store(name),
             ArchiveCommand::SetRecovery { table, days } => self.set_recovery(table, *days, now),
             ArchiveCommand::CreateBackup(new) => self.create_backup(new, now),

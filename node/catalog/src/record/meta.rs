@@ -2,7 +2,9 @@
 
 use bytes::Bytes;
 use stator_model::clock::ClockStep;
-use stator_model::{NodeId, PartitionId, ReplicaId, TableId, ThroughputMode, UnixMillis};
+use stator_model::{
+    Difference, Hidden, NodeId, PartitionId, ReplicaId, TableId, ThroughputMode, UnixMillis,
+};
 
 use super::{array, open, parse, seal};
 use crate::{Error, FeatureLevel, FeatureRange, LaterClaim, Meta, RecordKind};
@@ -70,6 +72,25 @@ mod v2 {
         /// Likewise.
         #[prost(message, repeated, tag = "12")]
         pub(super) clock_steps: Vec<ClockStep>,
+        /// Likewise.
+        #[prost(message, repeated, tag = "13")]
+        pub(super) differences: Vec<Difference>,
+    }
+
+    #[derive(Clone, PartialEq, prost::Message)]
+    pub(super) struct Difference {
+        /// 16 bytes.
+        #[prost(bytes = "bytes", tag = "1")]
+        pub(super) table: Bytes,
+        #[prost(uint64, tag = "2")]
+        pub(super) first_hash: u64,
+        #[prost(uint64, tag = "3")]
+        pub(super) last_hash: u64,
+        /// Unix milliseconds.
+        #[prost(uint64, tag = "4")]
+        pub(super) second: u64,
+        #[prost(string, repeated, tag = "5")]
+        pub(super) keys: Vec<String>,
     }
 
     /// Unix milliseconds.
@@ -111,6 +132,7 @@ impl From<v1::Meta> for v2::Meta {
             is_balance_paused: false,
             unchecked_tables: Vec::new(),
             later_claims: Vec::new(),
+            differences: Vec::new(),
             clock_steps: Vec::new(),
         }
     }
@@ -140,7 +162,15 @@ pub(crate) fn encode(meta: &Meta) -> Bytes {
         life: Bytes::copy_from_slice(&claim.life),
     };
     let step = |it: &ClockStep| v2::ClockStep { began: it.began.0, from: it.from.0, to: it.to.0 };
+    let difference = |it: &Difference| v2::Difference {
+        table: Bytes::copy_from_slice(it.table.as_bytes()),
+        first_hash: it.hashes.0,
+        last_hash: it.hashes.1,
+        second: it.second.0,
+        keys: it.keys.0.clone(),
+    };
     let message = v2::Meta {
+        differences: meta.differences.iter().map(difference).collect(),
         clock_steps: meta.clock_steps.iter().map(step).collect(),
         later_claims: meta.later_claims.iter().map(claim).collect(),
         format,
@@ -205,7 +235,20 @@ impl TryFrom<v2::Meta> for Meta {
             from: UnixMillis(it.from),
             to: UnixMillis(it.to),
         };
+        let difference = |it: &v2::Difference| {
+            Ok(Difference {
+                table: TableId::from_bytes(array(KIND, "difference", &it.table)?),
+                hashes: (it.first_hash, it.last_hash),
+                second: UnixMillis(it.second),
+                keys: Hidden(it.keys.clone()),
+            })
+        };
         Ok(Self {
+            differences: message
+                .differences
+                .iter()
+                .map(difference)
+                .collect::<Result<_, Error>>()?,
             clock_steps: message.clock_steps.iter().map(step).collect(),
             later_claims: message.later_claims.iter().map(claim).collect::<Result<_, Error>>()?,
             unchecked_tables: message
@@ -234,7 +277,9 @@ impl TryFrom<v2::Meta> for Meta {
 mod tests {
     use stator_model::{NodeId, PartitionId, ReplicaId};
 
-    use super::{ClockStep, TableId, ThroughputMode, UnixMillis, decode, encode};
+    use super::{
+        ClockStep, Difference, Hidden, TableId, ThroughputMode, UnixMillis, decode, encode,
+    };
     use crate::{Error, FeatureLevel, LaterClaim, Meta, RecordKind};
 
     #[test]
@@ -250,6 +295,7 @@ mod tests {
             is_balance_paused: false,
             unchecked_tables: Vec::new(),
             later_claims: Vec::new(),
+            differences: Vec::new(),
             clock_steps: Vec::new(),
         };
         let strict = Meta {
@@ -281,6 +327,13 @@ mod tests {
         };
         assert!(encode(&stepped).ends_with(b"\x38\x02\x62\x06\x08\x01\x10\x02\x18\x03"));
         assert_eq!(decode(&encode(&stepped)), Ok(stepped));
+        let (table, keys) =
+            (TableId::from_bytes(*b"fedcba9876543210"), Hidden(vec!["k".to_owned()]));
+        let differences = vec![Difference { table, hashes: (1, 2), second: to, keys }];
+        let differing = Meta { level: FeatureLevel::PROOFS, differences, ..meta.clone() };
+        let end = b"\x6a\x1b\x0a\x10fedcba9876543210\x10\x01\x18\x02\x20\x03\x2a\x01k";
+        assert!(encode(&differing).ends_with(end));
+        assert_eq!(decode(&encode(&differing)), Ok(differing));
         let golden = b"\x01\x08\x01\x12\x100123456789abcdef\x18\x07\x20\x01\x28\xac\x02";
         assert_eq!(encode(&meta), golden.as_slice());
         assert_eq!(decode(golden), Ok(meta.clone()));

@@ -41,6 +41,9 @@ struct Store {
     is_virtual_hosted: bool,
     #[prost(string, optional, tag = "12")]
     kms_key: Option<String>,
+    /// From [`FeatureLevel::PROOFS`](crate::FeatureLevel::PROOFS) on.
+    #[prost(bool, tag = "13")]
+    has_no_proofs: bool,
 }
 
 pub(crate) fn encode(store: &ObjectStore) -> Bytes {
@@ -50,6 +53,7 @@ pub(crate) fn encode(store: &ObjectStore) -> Bytes {
         region: store.region.clone(),
         is_virtual_hosted: store.s3.is_virtual_hosted,
         kms_key: store.s3.kms_key.clone(),
+        has_no_proofs: !store.has_proofs,
         ca: store.ca.clone(),
         credentials: store.credentials.0.clone(),
         keys: store.keys.0.iter().map(|(number, key)| (*number, key.to_vec())).collect(),
@@ -77,6 +81,7 @@ pub(crate) fn decode(name: String, value: &[u8]) -> Result<ObjectStore, Error> {
         endpoint: message.endpoint,
         region: message.region,
         s3: S3Options { is_virtual_hosted: message.is_virtual_hosted, kms_key: message.kms_key },
+        has_proofs: !message.has_no_proofs,
         ca: message.ca,
         credentials: Hidden(message.credentials),
         keys: Hidden(message.keys.iter().map(key).collect::<Result<_, Error>>()?),
@@ -111,6 +116,10 @@ mod tests {
         assert_eq!(decode("default".to_owned(), golden), Ok(store.clone()));
         store.s3 = S3Options { is_virtual_hosted: true, kms_key: Some("k".to_owned()) };
         let golden = [golden.as_slice(), b"\x58\x01\x62\x01k"].concat();
+        assert_eq!(encode(&store), golden);
+        assert_eq!(decode("default".to_owned(), &golden), Ok(store.clone()));
+        store.has_proofs = false;
+        let golden = [golden.as_slice(), b"\x68\x01"].concat();
         assert_eq!(encode(&store), golden);
         assert_eq!(decode("default".to_owned(), &golden), Ok(store));
         assert!(decode(String::new(), b"\x01").is_err() && decode(String::new(), b"\x02").is_err());

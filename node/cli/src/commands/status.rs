@@ -167,6 +167,7 @@ impl Status {
         }
         self.problems
             .extend(show::unchecked(&status).map(|text| format!("unchecked tables {text}")));
+        self.problems.extend(status.differences.iter().map(ToString::to_string));
         let counts = self.partitions.insert(status.partitions);
         let lacks = [(counts.under_replicated, "a replica"), (counts.without_leader, "a leader")];
         self.problems.extend(

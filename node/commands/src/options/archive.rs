@@ -62,6 +62,9 @@ pub struct PutStore {
     /// How long a node collects changes before it uploads them, 1s to 30s [default: 5s]
     #[arg(long, value_name = "TIME")]
     pub upload_every: Option<String>,
+    /// Do not compare tables with their archives, which saves reading those back
+    #[arg(long)]
+    pub no_proofs: bool,
     /// The lost cluster whose tables are restored when they are declared, or None
     #[arg(long, value_name = "CLUSTER")]
     pub recover_from: Option<String>,
@@ -151,8 +154,8 @@ pub enum ArchiveCommand {
     },
     /// Read all objects back, and show which are damaged or missing, and what can be restored
     ///
-    /// It changes nothing. The exit code is 1 if an object is damaged or missing, or if a backup or a window of recovery
-    /// cannot be restored.
+    /// It changes nothing. The exit code is 1 if an object is damaged or missing, if a backup or a window of recovery
+    /// cannot be restored, or if a table was found to differ from its archive.
     Check {
         /// The table [default: all, also deleted ones]
         table: Option<String>,
@@ -162,5 +165,10 @@ pub enum ArchiveCommand {
         /// The id of the cluster that wrote the archive [default: this one]
         #[arg(long, value_name = "ID")]
         cluster: Option<String>,
+    },
+    /// Forget that a table differs from its archive, and let retention delete the older items
+    Release {
+        /// The table
+        table: String,
     },
 }

@@ -10,7 +10,7 @@ use stator_admin::api::{
 };
 use stator_admin::{Problem, Violation};
 use stator_catalog::{ArchiveCommand, Catalog, Command, FeatureLevel};
-use stator_model::{BackupKind, DEFAULT_STORE, PartitionId, UnixMillis};
+use stator_model::{BackupKind, DEFAULT_STORE, PartitionId, TableId, UnixMillis};
 
 use super::{Answer, backups, decide, decided, not_leader, refused, restore_archived, stores};
 use crate::archive::backups::{BackupOrder, create};
@@ -36,6 +36,8 @@ pub enum ArchiveOrder {
     DeleteBackup(String),
     /// The restore into the table of this name is to be given up.
     CancelRestore(String),
+    /// The difference between the table of this name and its archive is dealt with.
+    ReleaseDifference(String),
     /// The table of this name is to come back from a lost cluster.
     RestoreArchived(String, RestoreArchived),
 }
@@ -50,6 +52,7 @@ impl fmt::Display for ArchiveOrder {
             Self::SetBackupObject(id, it) => write!(f, "backup {id:?} is that of {:?}", it.object),
             Self::DeleteBackup(id) => write!(f, "backup {id:?} is to be deleted"),
             Self::CancelRestore(name) => write!(f, "the restore into {name:?} is to be given up"),
+            Self::ReleaseDifference(name) => write!(f, "the difference of {name:?} is released"),
             Self::RestoreArchived(name, RestoreArchived { cluster, step, .. }) => {
                 write!(f, "table {name:?} is to be restored from cluster {cluster:?}: {step:?}")
             }
@@ -76,9 +79,10 @@ pub(super) async fn carry_out(
             backups::id(id).inspect(|id| deleted = Some(*id)).map(ArchiveCommand::DeleteBackup)
         }
         ArchiveOrder::CancelRestore(name) => {
-            let is_there = here.view(|picture| picture.catalog.table_by_name(name).is_some());
-            let missing = || Failure::new(Reason::NotFound, format!("there is no table {name:?}"));
-            is_there.then(|| ArchiveCommand::CancelLoad(name.clone())).ok_or_else(missing)
+            table_id(here, name).map(|_| ArchiveCommand::CancelLoad(name.clone()))
+        }
+        ArchiveOrder::ReleaseDifference(name) => {
+            table_id(here, name).map(ArchiveCommand::ReleaseDifference)
         }
     };
     let is_so = |catalog: &Catalog| deleted.is_some_and(|id| catalog.backup(id).is_none());
@@ -86,6 +90,11 @@ pub(super) async fn carry_out(
         Ok(command) => decide(here, Command::Archive(command), is_so, deadline).await,
         Err(failure) => Answer::Refused(failure),
     }
+}
+
+fn table_id(here: &impl Environment, name: &str) -> Result<TableId, Failure> {
+    let id = here.view(|picture| picture.catalog.table_by_name(name).map(|table| table.id));
+    id.ok_or_else(|| Failure::new(Reason::NotFound, format!("there is no table {name:?}")))
 }
 
 fn set_object(

@@ -6,8 +6,8 @@ use stator_admin::api::{
 use stator_archive::Error;
 use stator_catalog::decode_backup;
 use stator_model::{
-    ArchivedTable, Backup, BackupId, BackupKind, BackupState, ClusterId, KeyRange, PartitionId,
-    Restore, TableDescription, Until,
+    ArchivedTable, Backup, BackupId, BackupKind, BackupState, ClusterId, Difference, KeyRange,
+    PartitionId, Restore, TableDescription, Until,
 };
 
 use super::stores::{failing, in_time, open};
@@ -188,7 +188,18 @@ pub async fn recovery(here: &impl Environment, table: &TableDescription) -> Opti
             kept_until: it.kept_until.0,
         }),
         gap: window.gap.map(|(from, to)| Period { from: from.0, to: to.0 }),
+        proved: window.proved.map(|at| at.0),
     })
+}
+
+/// A difference as operators see it.
+pub fn difference(table: &str, difference: &Difference) -> api::Difference {
+    api::Difference {
+        table: table.to_owned(),
+        range: difference.range(),
+        keys: difference.keys.0.clone(),
+        second: difference.second.0,
+    }
 }
 
 /// A restore as operators see it.

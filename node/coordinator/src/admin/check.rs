@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use stator_admin::api::{CheckArchive, CheckPosition, Checked, Failure, Period, Promise};
 use stator_archive::{Error, Promises, Span, Verdict};
-use stator_model::{ArchivedTable, ClusterId};
+use stator_model::{ArchivedTable, ClusterId, DEFAULT_STORE};
 
-use super::CATCH_UP_TIME;
 use super::stores::{cluster, failing, open, silent};
+use super::{CATCH_UP_TIME, backups};
 use crate::archive::{Store, promised_tables, promises};
 use crate::base::catalog::catch_up;
 use crate::{Environment, within};
@@ -49,7 +49,12 @@ pub async fn step(
         };
         let found = store.archive.check(&table, &promises, after, || here.now() < end).await?;
         let (table_id, is_done) = (table.id.to_string(), found.next.is_none());
+        let is_own = is_done && name == DEFAULT_STORE && cluster == store.archive.cluster();
+        let difference = here.view(|picture| picture.catalog.difference(table.id).cloned());
         Ok::<_, Error>(Checked {
+            difference: difference
+                .filter(|_| is_own)
+                .map(|it| backups::difference(&table.name, &it)),
             position: Some(CheckPosition { table: table.name, table_id, object: found.next }),
             objects: found.objects,
             bytes: found.bytes,

@@ -8,6 +8,7 @@ use stator_archive::{Error, GRACE_MILLIS, Needs, RolledShares};
 use stator_catalog::{ArchiveCommand, Catalog, Command};
 use stator_model::{
     Backup, BackupKind, BackupState, DEFAULT_STORE, ObjectStore, PartitionId, TableId, UnixMillis,
+    Until,
 };
 
 use super::{Store, claims, housekeeping_failed, losses, store, stores};
@@ -145,6 +146,8 @@ pub fn needs(catalog: &Catalog, store: &str, table: TableId, now: UnixMillis) ->
     if is_default && let Some(table) = catalog.table(&table).filter(|it| it.archiving.is_some()) {
         needs.add_from(table.window_start(now).unwrap_or(now));
     }
+    let difference = catalog.difference(table).filter(|_| is_default);
+    needs.before_break = difference.map(|it| Until::second(it.second));
     for backup in catalog.backups().filter(|backup| backup.table.id == table) {
         match backup.state {
             BackupState::Begun | BackupState::Fixed(_) if is_default || backup.store == store => {

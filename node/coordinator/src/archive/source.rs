@@ -263,7 +263,10 @@ async fn point_in_time(
     let status = ask_until(here, &ask.wanting(wanted), deadline, is_enough).await;
     let all = status.all.ok_or_else(unavailable)?;
     let Window { earliest, latest, .. } = Window::of(here, start, &status);
+    let kept = here.view(|picture| picture.catalog.difference(table.id).map(|it| it.second));
     let (until, moment) = match at {
+        // The second before a difference outlasts the window.
+        Some(at) if Some(at.whole_second()) == kept && at < earliest.whole_second() => (wanted, at),
         Some(at) if at < start.whole_second() || at.whole_second() > now || wanted > all.until => {
             return Err(Unrestorable::OutsideWindow { at, earliest, latest });
         }

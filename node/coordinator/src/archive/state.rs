@@ -7,7 +7,7 @@ use stator_archive::Span;
 use stator_model::{TableId, Timestamp, UnixMillis};
 use tokio::sync::{Notify, Semaphore};
 
-use super::Store;
+use super::{Store, proofs};
 
 /// Partitions that a node restores at one time. Each sorts changes in memory.
 const RESTORES: usize = 2;
@@ -20,13 +20,16 @@ pub struct Archives {
     uploads: Mutex<BTreeMap<TableId, Weak<Upload>>>,
     /// One base is written at a time.
     pub(super) base: Semaphore,
+    /// One proof is made at a time. Its turn is taken before that of its base, and outlasts it.
+    pub(super) proof: Semaphore,
     pub(super) restores: Semaphore,
 }
 
 impl Default for Archives {
     fn default() -> Self {
         let (stores, uploads) = Default::default();
-        Self { stores, uploads, base: Semaphore::new(1), restores: Semaphore::new(RESTORES) }
+        let [base, proof] = [1, 1].map(Semaphore::new);
+        Self { stores, uploads, base, proof, restores: Semaphore::new(RESTORES) }
     }
 }
 
@@ -75,6 +78,7 @@ pub(super) struct UploadState {
     pub(super) doubts: u64,
     /// The last stretch of time that it was found to have lost.
     pub(super) gap: Option<Span>,
+    pub(super) scrub: Option<proofs::Request>,
 }
 
 impl UploadState {

@@ -117,6 +117,9 @@ struct Partition {
     /// 0 none, 1 that of its parent, 2 its own.
     #[prost(uint32, tag = "7")]
     base: u32,
+    /// 0 if it never was.
+    #[prost(fixed64, tag = "8")]
+    proved: u64,
 }
 
 /// What the leaders have answered.
@@ -146,6 +149,8 @@ pub(super) struct Archived {
     pub(super) has_bases: bool,
     /// Whether none relies on its parent's.
     pub(super) has_own_bases: bool,
+    /// All were found equal to the archive at this timestamp, or later.
+    proved: Option<Timestamp>,
 }
 
 impl Status {
@@ -173,6 +178,7 @@ impl Status {
             gap: last_gap.and_then(|it| it.gap).map(Timestamp::from_bits),
             has_bases: all().all(|it| it.base >= 1),
             has_own_bases: all().all(|it| it.base >= 2),
+            proved: all().map(|it| it.proved).min().filter(|at| *at > 0).map(Timestamp::from_bits),
         });
         Self { all, waits_since, problem }
     }
@@ -264,6 +270,7 @@ fn partition(
             opened: progress.opened.bits(),
             gap: progress.gap.map(Timestamp::bits),
             base: base.map_or(0, |base| if base.at == Timestamp::ZERO { 1 } else { 2 }),
+            proved: base.and_then(|base| base.proved).map_or(0, Timestamp::bits),
         })
     };
     look(here, (table, handle), |source| Ok(of(source)))?
@@ -293,6 +300,8 @@ pub struct Window {
     pub behind: Option<Behind>,
     /// Both ends of the last gap, if that is inside of the period.
     pub gap: Option<(UnixMillis, UnixMillis)>,
+    /// All partitions were found equal to the archive at this moment, or later.
+    pub proved: Option<UnixMillis>,
 }
 
 /// Something waits to be uploaded.
@@ -341,6 +350,7 @@ impl Window {
                 kept_until: UnixMillis(since.0.saturating_add(kept)),
             }),
             gap: gap.filter(|(_, to)| *to > start),
+            proved: all.and_then(|all| all.proved).map(Timestamp::millis),
         }
     }
 }

@@ -87,6 +87,15 @@ pub enum Observation {
         /// What is missing, and what can be restored.
         why: String,
     },
+    /// A new base differs from the one before it and the changes since.
+    ArchiveDiffers {
+        /// The name of the table.
+        table: String,
+        /// The hashes of its partition.
+        range: String,
+        /// How many items differ.
+        items: u64,
+    },
     /// A backup that was available cannot be restored.
     BackupDamaged {
         /// The name of its table.

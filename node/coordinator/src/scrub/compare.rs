@@ -18,7 +18,7 @@ const ATTEMPTS: usize = 4;
 pub(super) enum Outcome {
     Sound,
     Damaged(String),
-    /// Replicas differ, and no majority says which are right.
+    /// Copies differ, and no majority says which are right.
     Undecided(String),
     Unchecked(String),
 }

@@ -70,9 +70,11 @@ pub struct BaseNote {
     pub at: Timestamp,
     /// [`Progress::bytes`] at that time.
     pub bytes: u64,
+    /// When the items were last found equal to the archive.
+    pub proved: Option<Timestamp>,
 }
 
-/// Both kinds of notes. A base has the first three fields, and its moment as the first.
+/// Both kinds of notes. A base has the first three fields and the last, and its moment as the first.
 #[derive(Clone, Copy, PartialEq, Message)]
 struct Note {
     #[prost(fixed64, tag = "1")]
@@ -87,6 +89,9 @@ struct Note {
     line: u64,
     #[prost(fixed64, tag = "6")]
     place: u64,
+    /// From feature level 15 on.
+    #[prost(fixed64, optional, tag = "7")]
+    proved: Option<u64>,
 }
 
 /// The notes of one partition.
@@ -127,7 +132,7 @@ impl Notes {
         view: &dyn ReadView,
         tablet: TabletId,
     ) -> Result<Option<Progress>, Error> {
-        let progress = |Note { until, opened, bytes, gap, line, place }| Progress {
+        let progress = |Note { until, opened, bytes, gap, line, place, proved: _ }| Progress {
             until: Timestamp::from_bits(until),
             opened: Timestamp::from_bits(opened),
             gap: gap.map(Timestamp::from_bits),
@@ -141,7 +146,7 @@ impl Notes {
     pub(crate) fn set_progress(self, progress: &Progress) -> Effect {
         let Progress { until, opened, gap, bytes, line, place } = *progress;
         let (until, opened, gap) = (until.bits(), opened.bits(), gap.map(Timestamp::bits));
-        self.set(b"p", Note { until, opened, bytes, gap, line, place })
+        self.set(b"p", Note { until, opened, bytes, gap, line, place, proved: None })
     }
 
     /// The base that goes with this progress.
@@ -155,15 +160,15 @@ impl Notes {
             opened: Timestamp::from_bits(note.opened),
             at: Timestamp::from_bits(note.until),
             bytes: note.bytes,
+            proved: note.proved.map(Timestamp::from_bits),
         });
         Ok(base.filter(|base| progress.is_some_and(|it| it.opened == base.opened)))
     }
 
-    pub(crate) fn set_base(self, BaseNote { opened, at, bytes }: &BaseNote) -> Effect {
-        self.set(
-            b"b",
-            Note { until: at.bits(), opened: opened.bits(), bytes: *bytes, ..Note::default() },
-        )
+    pub(crate) fn set_base(self, base: &BaseNote) -> Effect {
+        let BaseNote { opened, at, bytes, proved } = *base;
+        let (until, opened, proved) = (at.bits(), opened.bits(), proved.map(Timestamp::bits));
+        self.set(b"b", Note { until, opened, bytes, proved, ..Note::default() })
     }
 
     pub(crate) fn lost(self, view: &dyn ReadView, tablet: TabletId) -> Result<Timestamp, Error> {
@@ -206,8 +211,11 @@ impl Notes {
         tablet: TabletId,
     ) -> Result<Inheritance, Error> {
         let progress = self.progress(view, tablet)?;
-        let has_base = self.base(view, tablet, progress.as_ref())?.is_some();
-        Ok(Inheritance { parent: self, progress, has_base })
+        Ok(Inheritance {
+            parent: self,
+            progress,
+            base: self.base(view, tablet, progress.as_ref())?,
+        })
     }
 }
 
@@ -215,7 +223,7 @@ impl Notes {
 pub(crate) struct Inheritance {
     parent: Notes,
     progress: Option<Progress>,
-    has_base: bool,
+    base: Option<BaseNote>,
 }
 
 impl Inheritance {
@@ -237,8 +245,8 @@ impl Inheritance {
                 line: 0,
                 ..progress
             }));
-            let base = BaseNote { opened: progress.opened, at: Timestamp::ZERO, bytes: 0 };
-            effects.extend(self.has_base.then(|| child.set_base(&base)));
+            let base = self.base.map(|base| BaseNote { at: Timestamp::ZERO, bytes: 0, ..base });
+            effects.extend(base.map(|base| child.set_base(&base)));
         }
         effects
     }
@@ -288,6 +296,9 @@ mod tests {
         let golden = b"\x01\x09\x05\0\0\0\0\0\0\0\x11\x04\0\0\0\0\0\0\0\x18\x06\
             \x21\x03\0\0\0\0\0\0\0\x28\x07\x31\x08\0\0\0\0\0\0\0";
         assert_eq!(value.unwrap(), &golden[..]);
+        let base = BaseNote { opened, at: until, bytes: 6, proved: Some(gap) };
+        let value = Notes::new(PartitionId::new(1), archiving).set_base(&base).value;
+        assert_eq!(value.unwrap(), [&golden[..21], b"\x39\x03\0\0\0\0\0\0\0"].concat());
         assert!(decode(b"").is_err() && decode(b"\x02").is_err() && decode(b"\x01\x09").is_err());
     }
 }

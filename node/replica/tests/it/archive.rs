@@ -80,7 +80,7 @@ fn a_gap_keeps_writes_that_were_lost_with_a_majority_apart_from_all_that_follows
     upload(&mut trio, leader);
     note(&mut trio, leader, |source| {
         let opened = source.progress.unwrap().opened;
-        source.note_base(&BaseNote { opened, at: source.highest(), bytes: 0 })
+        source.note_base(&BaseNote { opened, at: source.highest(), bytes: 0, proved: None })
     });
     put(&mut trio, leader, "kept");
     upload(&mut trio, leader);

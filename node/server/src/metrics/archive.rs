@@ -84,10 +84,10 @@ struct PerTable {
     look: Box<dyn Fn() -> Arc<Published> + Send + Sync>,
     shared: Arc<Shared>,
     /// Never set: they describe the families.
-    described: [GaugeVec; 4],
+    described: [GaugeVec; 5],
 }
 
-fn gauges() -> prometheus::Result<[GaugeVec; 4]> {
+fn gauges() -> prometheus::Result<[GaugeVec; 5]> {
     let gauge = |name, help| GaugeVec::new(Opts::new(name, help), &["table"]);
     Ok([
         gauge(
@@ -108,6 +108,13 @@ fn gauges() -> prometheus::Result<[GaugeVec; 4]> {
             "When the newest backup that can be restored was begun, for each table that has backups and no point-in-time recovery; 0 \
              if all are damaged.",
         )?,
+        GaugeVec::new(
+            Opts::new(
+                "stator_archive_differs",
+                "1 for a table that differs from its archive in this range of hashes, until an operator releases that.",
+            ),
+            &["table", "range"],
+        )?,
     ])
 }
 
@@ -117,7 +124,7 @@ impl Collector for PerTable {
     }
 
     fn collect(&self) -> Vec<MetricFamily> {
-        let Ok([behind, left, damaged, newest]) = gauges() else { return Vec::new() };
+        let Ok([behind, left, damaged, newest, differs]) = gauges() else { return Vec::new() };
         let picture = (self.look)();
         let now = clock::steady(&picture.clock);
         for table in picture.catalog.tables().filter(|it| it.archiving.is_some()).take(TABLES) {
@@ -144,6 +151,9 @@ impl Collector for PerTable {
                 (None, None) => {}
             }
         }
-        [behind, left, damaged, newest].iter().flat_map(Collector::collect).collect()
+        for (table, difference) in picture.catalog.differences() {
+            differs.with_label_values(&[&table.name, &difference.range()]).set(1.0);
+        }
+        [behind, left, damaged, newest, differs].iter().flat_map(Collector::collect).collect()
     }
 }

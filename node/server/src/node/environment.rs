@@ -248,6 +248,14 @@ impl Environment for Node {
                 self.archive_metrics.gap();
                 tracing::error!(table, why, "the archive has lost objects: a new base is made");
             }
+            Observation::ArchiveDiffers { table, range, items } => {
+                tracing::error!(
+                    table,
+                    range,
+                    items,
+                    "a table differs from its archive: `admin status` has keys, and says what to do"
+                );
+            }
             Observation::BackupDamaged { table, id, why } => {
                 tracing::error!(table, backup = %id, why, "a backup cannot be restored: bring its objects back, or make another");
             }

@@ -60,6 +60,10 @@ impl Node {
                 .filter(|table| table.paused_expiry().is_some())
                 .map(|table| table.name.clone())
                 .collect(),
+            differences: catalog
+                .differences()
+                .map(|(table, it)| backups::difference(&table.name, it))
+                .collect(),
             clocks: self.clocks(),
             unchecked_tables: catalog.unchecked_tables().map(|table| table.name.clone()).collect(),
         })
@@ -210,6 +214,10 @@ impl Node {
             item_count: is_all.then_some(held.items),
             size_bytes: is_all.then_some(held.bytes),
             recovery,
+            difference: picture
+                .catalog
+                .difference(table.id)
+                .map(|it| backups::difference(&table.name, it)),
             restore: table.restore().map(backups::restoring),
             restored: table.restored.as_deref().map(backups::restoring),
             paused_expiry: table.paused_expiry().map(str::to_owned),

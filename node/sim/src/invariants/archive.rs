@@ -54,6 +54,8 @@ pub struct Figures {
     pub restores: u64,
     /// Objects that retention deleted.
     pub deleted: u64,
+    /// Proofs of live partitions that found them equal to their archives. Those of bases are not counted.
+    pub proofs: u64,
 }
 
 impl Figures {
@@ -67,6 +69,7 @@ impl Figures {
         self.backups += more.backups;
         self.restores += more.restores;
         self.deleted += more.deleted;
+        self.proofs += more.proofs;
     }
 }
 

@@ -84,6 +84,15 @@ impl Plan {
         Self { archive: plan.archive.map(long), clock_jumps: false, features, ..plan }
     }
 
+    /// The same cluster as one of several regions, with an archive that keeps changes for as long as other regions may need them.
+    pub(super) fn archived_region(self, changes_kept: Duration) -> Self {
+        let mut random = Random::new(self.seed ^ ARCHIVED).fork();
+        let (views, plan) = (self.views, self.with_archive(1, &mut random));
+        let changes_kept = Some(changes_kept);
+        let archive = plan.archive.map(|it| ArchivePlan { changes_kept, restores: 0, ..it });
+        Self { archive, views, ..plan }
+    }
+
     /// `pace`: how many times more steps the same takes than on one node.
     fn with_archive(self, pace: u64, random: &mut Random) -> Self {
         let faults = Faults {

@@ -57,15 +57,18 @@ pub struct ReplicationPlan {
 }
 
 impl RegionsPlan {
-    /// The run of this seed. One in five has three regions.
+    /// The run of this seed. One in five has three regions, and one in eight has archives.
     pub fn drawn(seed: u64) -> Self {
         let mut random = Random::new(seed ^ REGIONS).fork();
         let is_patient = random.chance(1, 2);
         let replication = ReplicationPlan::drawn(&mut random, is_patient);
         let regions = if seed % 5 == 4 { 3 } else { 2 };
         let remember = Plan::remembered(seed);
-        let clusters = (0..regions)
-            .map(|_| [(); 2].map(|()| Plan { remember, ..cluster(&mut random, replication) }));
+        let mut draw = || match (Plan { remember, ..cluster(&mut random, replication) }) {
+            plan if seed % 8 == 7 => plan.archived_region(replication.changes_kept),
+            plan => plan,
+        };
+        let clusters = (0..regions).map(|_| [(); 2].map(|()| draw()));
         Self {
             seed,
             clusters: clusters.collect(),

@@ -82,7 +82,22 @@ impl World<'_> {
                 self.wish(at, wish);
             }
         }
+        if self.random.chance(1, plan.asks * 3) {
+            let at = self.random.place(self.nodes.len());
+            self.ask_for_proofs(at);
+        }
         Ok(())
+    }
+
+    /// Has a node compare the partitions that it leads with their archives.
+    fn ask_for_proofs(&mut self, at: usize) {
+        let process = self.nodes.get(at).and_then(|node| node.process.as_ref());
+        let led = process.filter(|it| it.is_open()).into_iter().flat_map(|it| it.picture.led());
+        let archived = led.filter(|(_, table)| table.archiving.is_some());
+        let partitions: Vec<_> = archived.map(|(handle, _)| handle.partition()).collect();
+        if !partitions.is_empty() {
+            self.wish(at, Wish::Prove(partitions));
+        }
     }
 
     pub(super) fn leader_of_catalog(&self) -> Option<usize> {
@@ -184,13 +199,14 @@ impl World<'_> {
             })
     }
 
-    /// At rest: late puts arrive, and each window is asked for.
+    /// At rest: late puts arrive, and each window and each proof is asked for.
     pub(super) fn ask_of_archive(&mut self) {
         let Some(archived) = &mut self.archived else { return };
         let puts = std::mem::take(&mut archived.late_puts);
         for at in (0..self.nodes.len()).filter(|_| !puts.is_empty()) {
             self.wish(at, Wish::LatePuts(puts.clone()));
         }
+        (0..self.nodes.len()).for_each(|at| self.ask_for_proofs(at));
         let Some((at, catalog)) =
             self.leader_of_catalog().and_then(|at| Some((at, self.catalog_at(at)?)))
         else {
@@ -222,8 +238,8 @@ impl World<'_> {
                 (&self.history, &self.log),
                 stores.plan.changes_kept.is_some() || self.plan.clock_jumps,
             )?;
-            self.summary.archive = watch.figures;
         }
+        self.summary.archive = watch.figures;
         Ok(())
     }
 }

@@ -73,6 +73,7 @@ impl<'a> World<'a> {
         }
         if !self.is_calm && self.tasks(Purpose::Operator) < COMMANDS {
             self.trouble();
+            self.trouble_archive()?;
         }
         let turn = self.draw_turn();
         if matches!(turn, Turn::Idle) {
@@ -183,6 +184,7 @@ impl<'a> World<'a> {
         self.region.iter_mut().for_each(|region| region.is_linked = false);
         self.end_tasks(Pace::Linked);
         self.settle()?;
+        self.ask_of_archive();
         self.tuning.forget_rows();
         self.expire_everything()?;
         self.check_at_rest()?;
@@ -193,7 +195,8 @@ impl<'a> World<'a> {
     pub fn into_summary(mut self) -> Summary {
         let running = self.nodes.iter().filter_map(|node| node.process.as_ref());
         self.summary.splits += running.map(|process| process.splits).sum::<u64>();
-        Summary { steps: self.moment, ..self.summary }
+        let archive = self.archived.map(|it| it.watch.figures).unwrap_or_default();
+        Summary { steps: self.moment, archive, ..self.summary }
     }
 
     pub(super) fn is_linked(&self) -> bool {

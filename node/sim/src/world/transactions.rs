@@ -121,7 +121,9 @@ impl World<'_> {
         let catalogs = self.sites().into_iter().map(|(_, picture, _)| &picture.catalog);
         let living = catalogs.flat_map(|catalog| catalog.tables()).map(|table| table.id).collect();
         let kept = u64::try_from(plan.settings.kept.as_millis()).unwrap_or(u64::MAX);
-        let kept = if self.plan.clock_jumps { 0 } else { kept };
+        // A step that is too small to be held ends a token early.
+        let early = if self.plan.clock_steps { stator_model::clock::LEAST_STEP_MILLIS } else { 0 };
+        let kept = if self.plan.clock_jumps { 0 } else { kept.saturating_sub(early) };
         let oldest = self.has_peers().then_some(OLDEST);
         let figures = transactions::hold(&self.history, &self.log, &living, kept, oldest)?;
         self.summary.transactions.add(figures);

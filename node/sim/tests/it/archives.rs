@@ -34,8 +34,8 @@ fn find_nothing(of: &str, plan: fn(u64) -> Plan) {
         return println!("{}", replayed.unwrap_or_else(|failure| panic!("{failure}")).1.join("\n"));
     }
     let seeds = 25 * number("STATOR_CASES").unwrap_or(1).max(1);
-    run_all(seeds, plan);
-    println!("evidence: simulated {of} seeds={seeds} violations=0");
+    let proofs = run_all(seeds, plan).archive.proofs;
+    println!("evidence: simulated {of} seeds={seeds} proofs={proofs} violations=0");
 }
 
 /// A node whose catalog was behind answered for the time before recovery was disabled, and a backup got an instant in the gap.
@@ -70,18 +70,28 @@ fn campaign(of: &str, seeds: u64, plan: fn(u64) -> Plan) {
     }
     let seeds = seeds * number("STATOR_CASES").unwrap_or(1).max(1);
     let total = run_all(seeds, plan);
-    let Figures { instants, net_changes, refused, promises, gaps, backups, restores, deleted } =
-        total.archive;
+    let Figures {
+        instants,
+        net_changes,
+        refused,
+        promises,
+        gaps,
+        backups,
+        restores,
+        deleted,
+        proofs,
+    } = total.archive;
     println!(
         "evidence: simulated archives of {of} seeds={seeds} instants={instants} net_changes={net_changes} \
          refused_instants={refused} promises={promises} gaps={gaps} backups={backups} restores={restores} \
-         deleted_objects={deleted} splits={} violations=0",
+         deleted_objects={deleted} proofs={proofs} splits={} violations=0",
         total.splits
     );
     transactions_were_tried(&format!("{of} with archives"), seeds, &total);
     // The seeds together must have done everything.
     assert!(instants > seeds * 10 && net_changes > seeds && refused > seeds, "{total:#?}");
     assert!(promises > seeds && backups > seeds / 2 && deleted > seeds, "{total:#?}");
+    assert!(proofs > seeds / 4, "{total:#?}");
     assert!(gaps > seeds / 20 && restores > seeds / 10 && total.splits > seeds / 2, "{total:#?}");
 }
 

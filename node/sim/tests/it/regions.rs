@@ -20,16 +20,16 @@ fn regions_find_nothing() {
     let seeds = SEEDS * number("STATOR_CASES").unwrap_or(1).max(1);
     let total = sum_of(seeds, run, Figures::add);
     let Figures { acknowledged, merged, ties, expired, swept, joined, left, copies, .. } = total;
-    let Figures { lost, deaths, splits, slowest, steps, .. } = total;
+    let Figures { lost, deaths, splits, proofs, slowest, steps, .. } = total;
     println!(
         "evidence: simulated regions seeds={seeds} acknowledged={acknowledged} merged={merged} ties={ties} \
          expired={expired} swept={swept} joined={joined} left={left} copies={copies} lost={lost} \
-         deaths={deaths} splits={splits} slowest_millis={slowest} steps={steps} violations=0"
+         deaths={deaths} splits={splits} proofs={proofs} slowest_millis={slowest} steps={steps} violations=0"
     );
     // The seeds together must have done everything.
     assert!(acknowledged > seeds * 20 && merged > seeds * 10, "{total:#?}");
     assert!([expired, swept, joined].iter().all(|count| *count > seeds), "{total:#?}");
-    let seldom = [ties, left, copies, lost, deaths, splits];
+    let seldom = [ties, left, copies, lost, deaths, splits, proofs];
     assert!(seldom.iter().all(|count| *count > seeds / 20), "{total:#?}");
 }
 

@@ -95,6 +95,7 @@ pub(in crate::node_pool) fn well(replicas: i32) -> Observed {
         possible_level: 1,
         unchecked_tables: Vec::new(),
         paused_expiry: Vec::new(),
+        differences: Vec::new(),
         clocks: Default::default(),
         throughput: Throughput::Enforce,
         catalog_leader: Some(Id(NodeId::new(1))),

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use stator_admin::api::{Failure, Reason, Split};
 use stator_catalog::{ArchiveCommand, Catalog, Command, Refusal, SplitCommand};
-use stator_model::{Epoch, PartitionId, TableId};
+use stator_model::{Difference, Epoch, Hidden, PartitionId, TableId, UnixMillis};
 
 use crate::{DEADLINE, Environment};
 
@@ -16,11 +16,11 @@ pub enum NodeOrder {
     SplitAt(Split, Vec<u8>),
     /// The partition with this id need not wait for its parent any more.
     ReleaseChild(u64),
-    /// How far a restore is.
+    /// How far a restore is, or what a proof has found.
     Archive(Report),
 }
 
-/// What the leader of a partition reports of its restore.
+/// What the leader of a partition reports of its restore or its proof.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Report {
@@ -28,6 +28,25 @@ pub enum Report {
     Restored(u64),
     /// Why the restore into the table with this id does not go on; `None`: it does again.
     Problem([u8; 16], Option<String>),
+    /// The fields of a [`Difference`].
+    #[expect(missing_docs, reason = "that has them")]
+    Difference { table: [u8; 16], hashes: (u64, u64), second: u64, keys: Keys },
+}
+
+/// Keys are data of users, and stay out of logs.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Keys(Vec<String>);
+
+impl std::fmt::Debug for Keys {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        Hidden(()).fmt(f)
+    }
+}
+
+impl From<Difference> for Report {
+    fn from(Difference { table, hashes, second, keys }: Difference) -> Self {
+        Self::Difference { table: *table.as_bytes(), hashes, second: second.0, keys: Keys(keys.0) }
+    }
 }
 
 impl NodeOrder {
@@ -57,6 +76,14 @@ impl NodeOrder {
             Self::Archive(Report::Problem(table, why)) => Command::Archive(
                 ArchiveCommand::RestoreProblem(TableId::from_bytes(*table), why.clone()),
             ),
+            Self::Archive(Report::Difference { table, hashes, second, keys }) => {
+                Command::Archive(ArchiveCommand::NoteDifference(Difference {
+                    table: TableId::from_bytes(*table),
+                    hashes: *hashes,
+                    second: UnixMillis(*second),
+                    keys: Hidden(keys.0.clone()),
+                }))
+            }
         }
     }
 

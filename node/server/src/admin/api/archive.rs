@@ -28,6 +28,7 @@ pub(super) fn router() -> Router<NodeLink> {
         .route("/v1/backups/{id}", get(backup).delete(delete_backup))
         .route("/v1/backups/{id}/object", put(set_backup_object))
         .route("/v1/tables/{name}/cancel-restore", post(cancel_restore))
+        .route("/v1/tables/{name}/release-difference", post(release_difference))
 }
 
 async fn all_stores(State(link): State<NodeLink>) -> Response {
@@ -161,6 +162,14 @@ async fn cancel_restore(
     request: Request,
 ) -> Response {
     answer(without_body(&link, request, ArchiveOrder::CancelRestore(name)).await)
+}
+
+async fn release_difference(
+    State(link): State<NodeLink>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Response {
+    answer(without_body(&link, request, ArchiveOrder::ReleaseDifference(name)).await)
 }
 
 async fn without_body(

@@ -83,6 +83,7 @@ fn list(it: &mut Description) {
     it.add::<api::RestoreCheck>("post /v1/tables/{name}/check-restore", "Makes all checks of such a step, and changes nothing").with::<api::RestoreArchived>();
     it.add::<Done>("post /v1/tables/{name}/mark-checked", "Takes a table out of the unchecked ones that the status names");
     it.add::<Done>("post /v1/tables/{name}/cancel-restore", "Gives up a restore, and deletes its table");
+    it.add::<Done>("post /v1/tables/{name}/release-difference", "Forgets that a table differs from its archive");
     it.add::<api::Replicas>("get /v1/tables/{name}/replicas", "The members of a global table");
     it.add::<Done>("put /v1/tables/{name}/replicas", "Has regions join a table, and leave it").with::<api::DeclareReplicas>();
     it.add::<api::DeletedTables>("get /v1/deleted-tables?after", "A page of the tables that are kept for their streams, after the one with this id");

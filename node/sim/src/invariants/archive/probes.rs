@@ -138,6 +138,10 @@ impl Watch {
             Statement::Window(table, window) => self.try_window(&table, &window),
             Statement::Source(wanted, source) => self.try_source(&wanted, &source),
             Statement::Problem(_) => Ok(()),
+            Statement::Proved => {
+                self.figures.proofs += 1;
+                Ok(())
+            }
             Statement::Gap(table, to) => {
                 self.figures.gaps += 1;
                 ensure(to <= forgotten.millis(), NAME, || {

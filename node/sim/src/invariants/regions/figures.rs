@@ -31,6 +31,8 @@ pub struct Figures {
     pub deaths: u64,
     /// Splits that nodes applied.
     pub splits: u64,
+    /// Proofs of live partitions that found them equal to their archives.
+    pub proofs: u64,
     /// The most milliseconds for which members differed after healing.
     pub slowest: u64,
 }
@@ -51,6 +53,7 @@ impl Figures {
         self.lost += more.lost;
         self.deaths += more.deaths;
         self.splits += more.splits;
+        self.proofs += more.proofs;
         self.slowest = self.slowest.max(more.slowest);
     }
 
@@ -60,5 +63,6 @@ impl Figures {
         self.expired += summary.expired;
         self.deaths += summary.deaths.values().sum::<u64>();
         self.splits += summary.splits;
+        self.proofs += summary.archive.proofs;
     }
 }
