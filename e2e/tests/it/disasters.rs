@@ -15,7 +15,7 @@ mod proofs;
 mod random_steps;
 mod snapshots;
 mod typing_errors;
-mod whole_restore;
+pub(crate) mod whole_restore;
 
 use std::path::Path;
 use std::time::Duration;

@@ -12,6 +12,7 @@ mod live;
 mod proxy;
 mod stops;
 mod tool;
+mod whole_table;
 
 use std::fs;
 use std::time::UNIX_EPOCH;

@@ -19,7 +19,7 @@ use crate::released::admin::ask;
 const PASSWORD: &str = "q7Zk2LwX9vBn4RtY";
 
 /// All that a table on demand can have.
-fn everything() -> Value {
+pub(crate) fn everything() -> Value {
     let key = |name, role| json!({"attributeName": name, "keyType": role});
     let number = |name| json!({"attributeName": name, "attributeType": "N"});
     let arn = "arn:aws:dynamodb:us-east-1:000000000000:table/orders";

@@ -8,14 +8,26 @@ use stator_model::{
 use stator_operation::ServiceInfo;
 use stator_operation::TableKeys;
 
-/// What a new replica of a table is. Tags, recovery and protection are each region's own.
+/// What a new replica of a table is.
 pub(super) fn of_replica(
     source: &TableDescription,
     (member, overrides): (&Member, &Overrides),
     service: &ServiceInfo,
 ) -> TableDefinition {
-    let TableSettings { class, on_demand, max_partition_bytes, auto_scaling, encryption, .. } =
-        source.settings.clone();
+    let TableSettings {
+        class,
+        on_demand,
+        max_partition_bytes,
+        auto_scaling,
+        encryption,
+        // These are each region's own.
+        deletion_protection: _,
+        tags: _,
+        min_partitions: _,
+        recovery: _,
+        policies: _,
+        insights: _,
+    } = source.settings.clone();
     let encryption = match encryption {
         Encryption::Kms { .. }
             if let Some(SettingValue::Key(key)) = overrides.value(&Setting::Key, member) =>

@@ -112,8 +112,23 @@ impl Overrides {
         source: &TableDescription,
         service: &ServiceInfo,
     ) -> Result<TableDefinition, ApiError> {
+        let TableSettings {
+            encryption,
+            on_demand,
+            // As in DynamoDB, a restored table begins without these.
+            class: _,
+            deletion_protection: _,
+            tags: _,
+            auto_scaling: _,
+            recovery: _,
+            policies: _,
+            insights: _,
+            // Its partitions follow from the size of the source.
+            max_partition_bytes: _,
+            min_partitions: _,
+        } = &source.settings;
         // The key of the source may have been removed since.
-        let encryption = self.encryption.as_ref().unwrap_or(&source.settings.encryption).clone();
+        let encryption = self.encryption.as_ref().unwrap_or(encryption).clone();
         service.keys.allow(Some(&encryption))?;
         let mode = self.mode.unwrap_or(match source.billing {
             Billing::Provisioned { .. } => BillingMode::Provisioned,
@@ -122,7 +137,7 @@ impl Overrides {
         if self.mode == Some(BillingMode::Provisioned) && self.throughput.units.is_none() {
             return Err(invalid_request(MUST_OVERRIDE));
         }
-        let own = (source.billing, source.settings.on_demand);
+        let own = (source.billing, *on_demand);
         let mut draft = TableDraft {
             key_schema: elements(&(&source.key_schema).into()),
             mode,
