@@ -6,13 +6,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use futures_util::future::join;
 use stator_model::{PartitionId, TabletId};
 use stator_replica::{Damage, ReplicaHandle, undecodable};
 use stator_store::{Engine, TableFile};
 
 use crate::base::damage::{self, Damaged};
 use crate::base::task;
-use crate::{Environment, Observation, Task};
+use crate::{Environment, Observation, Task, scrub};
 
 /// Partitions that a message names, at most.
 const NAMED: usize = 5;
@@ -24,8 +25,12 @@ const DECODED_BYTES: usize = 16 << 20;
 /// For each such replica, the key before which all of its items can be decoded. It goes with the replica's mark.
 type Positions = BTreeMap<(PartitionId, TabletId), Vec<u8>>;
 
-/// Looks for damage, for ever.
+/// Looks for damage and makes patches, for ever.
 pub(crate) async fn run(env: &impl Environment) {
+    join(follow(env), scrub::patches::run(env)).await;
+}
+
+async fn follow(env: &impl Environment) {
     let mut positions = Positions::new();
     loop {
         env.sleep(env.settings().intervals.short()).await;
@@ -64,7 +69,9 @@ fn mark(env: &impl Environment, files: &[TableFile]) {
         let damage = file.map(|_| Damage::Lasting).or(handle.damage())?;
         let why = match (file, damage) {
             (Some(file), _) => format!("it has keys in {}, which is damaged", file.path.display()),
-            (None, Damage::Lasting) => "it was split off a damaged replica".to_owned(),
+            (None, Damage::Lasting | Damage::Diverged) => {
+                "it was split off a damaged replica".to_owned()
+            }
             (None, Damage::Undecodable) => damage::UNDECODABLE.to_owned(),
         };
         Some((Arc::clone(handle), damage, why))
@@ -106,7 +113,7 @@ fn problem(
     }
     if let Some(waiting) = named(env, waiting.iter()) {
         return Some(format!(
-            "damaged replicas wait to be rebuilt, which needs two others that are up, one of them healthy: {waiting}"
+            "damaged replicas wait to be rebuilt, which needs two others that are up, and a sound copy of each item: {waiting}"
         ));
     }
     files.first().map(|file| format!("{} is damaged, and about to be deleted", file.path.display()))

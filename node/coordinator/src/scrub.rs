@@ -4,6 +4,7 @@
 //! Each file and each partition has its hour of the week, by its id. So the work is spread, and a restart loses no schedule.
 
 mod compare;
+pub(crate) mod patches;
 mod question;
 
 use std::collections::BTreeSet;

@@ -10,6 +10,7 @@ use stator_model::{LogIndex, TableDescription};
 use stator_store::keys::{self, KeyKind};
 use stator_store::{Digester, Result};
 
+use crate::patch::Stretch;
 use crate::{Effect, ReplicaHandle, Upkeep, WriteSet};
 
 const NAME: &[u8] = b"digest";
@@ -81,6 +82,24 @@ impl Digest {
         };
         *state = next;
         Ok(progress)
+    }
+
+    /// What its view has from a key on, for the [patch](crate::patch) of another replica; `None` if that cannot be read. With no
+    /// bytes, it only keeps the view.
+    pub fn stretch(&self, handle: &ReplicaHandle, from: &[u8], bytes: usize) -> Option<Stretch> {
+        self.idle.store(0, Ordering::Relaxed);
+        match &*self.state.lock().unwrap_or_else(PoisonError::into_inner) {
+            State::Reading(view) if bytes > 0 => Stretch::read((handle, view), from, bytes),
+            State::Reading(_) | State::Done(_) | State::GivenUp => None,
+        }
+    }
+
+    pub(crate) fn take_view(&self) -> Option<Box<Digester>> {
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        match std::mem::replace(&mut *state, State::GivenUp) {
+            State::Reading(view) => Some(view),
+            State::Done(_) | State::GivenUp => None,
+        }
     }
 
     /// Counts a round in which it may not have been asked for. Returns how many there were in a row.

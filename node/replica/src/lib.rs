@@ -37,6 +37,7 @@ mod machine;
 mod members;
 pub mod message;
 mod overlay;
+pub mod patch;
 mod proof;
 mod read;
 mod read_index;

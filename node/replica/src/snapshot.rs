@@ -20,13 +20,16 @@ use std::sync::Arc;
 
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
-use stator_model::{KeyRange, NodeId, PartitionId, ReplicaId, StartNumber, TabletId, planted};
+use stator_model::{
+    KeyRange, LogIndex, NodeId, PartitionId, ReplicaId, StartNumber, TabletId, planted,
+};
 use stator_store::state::PartitionState;
 use stator_store::{Batch, Engine, Ingestion, KEYSPACES, keys, own_entries};
 
 use crate::event::{Event, ReceivedSnapshot};
 use crate::group::Restored;
 use crate::handle::ReplicaHandle;
+use crate::patch::Patch;
 use crate::start::load_catalog;
 use crate::undecodable;
 
@@ -52,6 +55,8 @@ pub struct SnapshotOrder {
     pub(crate) address: Address,
     pub(crate) handle: Arc<ReplicaHandle>,
     pub(crate) cause: SnapshotCause,
+    /// What a last copy sends in place of its tablet.
+    pub(crate) patch: Option<Arc<Patch>>,
 }
 
 /// Why a follower needs a snapshot.
@@ -137,8 +142,11 @@ impl SnapshotOrder {
         &self,
         engine: &dyn Engine,
         piece_bytes: usize,
-        mut put: impl FnMut(Bytes) -> bool,
+        put: impl FnMut(Bytes) -> bool,
     ) -> Result<bool, stator_store::Error> {
+        if let Some(patch) = &self.patch {
+            return Ok(self.send_patch(patch, piece_bytes, put));
+        }
         let tablet = self.handle.tablet();
         let view = engine.long_view(tablet)?;
         // IMPORTANT: after the view was taken. A tablet is dropped once its replica has ended, in parts.
@@ -150,36 +158,86 @@ impl SnapshotOrder {
         };
         let state = PartitionState::decode(&state)?;
         let range = if planted!(SiblingInSnapshot) { KeyRange::ALL } else { state.range };
-        let Address { to, from, term } = self.address;
-        let mut piece = Piece {
-            group: self.partition().get(),
-            to: to.get(),
-            from: from.get(),
-            term,
-            index: state.applied.get(),
-            ..Piece::default()
-        };
-        let mut weight = 0;
+        let mut pieces = self.pieces(state.applied, piece_bytes, put);
         for entry in own_entries(&*view, tablet, (self.partition(), &range), &[]) {
             let (key, value) = undecodable::checked(&self.handle, entry)?;
-            if weight >= piece_bytes {
-                weight = 0;
-                if !put(piece.seal()) {
-                    return Ok(false);
-                }
-                piece.number += 1;
-                piece.entries.clear();
+            if !pieces.add(key, Bytes::copy_from_slice(&value)) {
+                return Ok(false);
             }
-            weight += key.len() + value.len() + 16;
-            piece.entries.push(Pair { key, value: Bytes::copy_from_slice(&value) });
         }
-        piece.is_last = true;
-        Ok(put(piece.seal()))
+        Ok(pieces.finish())
+    }
+
+    fn send_patch(
+        &self,
+        patch: &Patch,
+        piece_bytes: usize,
+        put: impl FnMut(Bytes) -> bool,
+    ) -> bool {
+        let (mut pieces, mut next) =
+            (self.pieces(patch.index(), piece_bytes, put), Some(Vec::new()));
+        let send = || {
+            while let Some(from) = next {
+                let stretch = patch.read(&self.handle, &from)?;
+                next = stretch.next();
+                stretch
+                    .entries
+                    .into_iter()
+                    .all(|(key, value)| pieces.add(key, value))
+                    .then_some(())?;
+            }
+            pieces.finish().then_some(())
+        };
+        let is_whole = send().is_some();
+        // More may be damaged by now. And a follower that has to catch up once more needs a later state.
+        if !is_whole || self.cause == SnapshotCause::CatchUp {
+            self.handle.want_newer_patch();
+        }
+        is_whole
+    }
+
+    fn pieces<F>(&self, index: LogIndex, most: usize, put: F) -> Pieces<F> {
+        let Address { to, from, term } = self.address;
+        let (group, to, from, index) = (self.partition().get(), to.get(), from.get(), index.get());
+        Pieces {
+            piece: Piece { group, to, from, term, index, ..Piece::default() },
+            weight: 0,
+            most,
+            put,
+        }
     }
 
     /// The event for the core once all was sent, or not all.
     pub fn sent(&self, whole: bool) -> Event {
         Event::SnapshotSent { partition: self.partition(), to: self.address.to, whole }
+    }
+}
+
+/// A snapshot that is being sent. Each call returns whether to go on.
+struct Pieces<F> {
+    piece: Piece,
+    weight: usize,
+    most: usize,
+    put: F,
+}
+
+impl<F: FnMut(Bytes) -> bool> Pieces<F> {
+    fn add(&mut self, key: Bytes, value: Bytes) -> bool {
+        if self.weight >= self.most {
+            if !(self.put)(self.piece.seal()) {
+                return false;
+            }
+            (self.weight, self.piece.number) = (0, self.piece.number + 1);
+            self.piece.entries.clear();
+        }
+        self.weight += key.len() + value.len() + 16;
+        self.piece.entries.push(Pair { key, value });
+        true
+    }
+
+    fn finish(mut self) -> bool {
+        self.piece.is_last = true;
+        (self.put)(self.piece.seal())
     }
 }
 

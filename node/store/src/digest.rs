@@ -6,7 +6,7 @@
 use stator_model::{KeyRange, PartitionId, TabletId};
 use xxhash_rust::xxh3::Xxh3Default;
 
-use crate::{ReadView, Result, keys, own_entries};
+use crate::{ReadView, Result, Value, keys, own_entries};
 
 /// A digest that is being computed. It pins its view.
 pub struct Digester {
@@ -28,6 +28,14 @@ impl Digester {
     ) -> Self {
         let from = [keys::state_key(partition).as_slice(), &[0]].concat();
         Self { view, tablet, partition, range, from, hash: Xxh3Default::new() }
+    }
+
+    /// All that its view has of the partition from a key on, with its state.
+    pub fn entries(
+        &self,
+        from: &[u8],
+    ) -> impl Iterator<Item = Result<(bytes::Bytes, Value)>> + use<'_> {
+        own_entries(&*self.view, self.tablet, (self.partition, &self.range), from)
     }
 
     /// Reads up to so many entries, and stops after so many bytes. Returns the bytes read, and the digest if that was all.

@@ -1,11 +1,13 @@
 //! Bits flip in the files of one node, while clients read and write there.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
+use aws_sdk_dynamodb::types::AttributeValue::{N, S};
 use stator_e2e::client::make_table;
 use stator_e2e::cluster::Cluster;
 use stator_e2e::random::{Random, seed};
@@ -63,6 +65,72 @@ async fn scan_all(client: &Client, consistent: bool) {
             assert!(expected.get_item().as_ref() == Some(item), "a wrong item {}", number(item));
         }
     }
+}
+
+/// Flips a bit in each copy of a text that the table files of a node have. Returns those files.
+fn flip_text(data: &Path, text: &str) -> Vec<PathBuf> {
+    let flip = |path: &PathBuf| {
+        let (bytes, file) = (
+            fs::read(path).expect("it is there"),
+            File::options().write(true).open(path).expect("it is ours"),
+        );
+        let places = bytes.windows(text.len()).enumerate().filter(|(_, it)| *it == text.as_bytes());
+        let flipped: Vec<_> = text.bytes().take(1).map(|byte| byte ^ 1).collect();
+        places.map(|(at, _)| file.write_all_at(&flipped, at as u64).expect("there is room")).count()
+            > 0
+    };
+    files(data).into_iter().filter(flip).collect()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn replicas_that_are_all_damaged_in_different_items_repair_each_other() {
+    let mut cluster = Cluster::start_in_zones(3, MEMORY).await;
+    let (client, mut random) = (cluster.retrying_client(), Random::new(seed()));
+    make_table(&client, "table", PK, None).await;
+    // Nothing repeats, so that no compression hides a text in the files.
+    let mut text = || {
+        (0..UNITS << 10)
+            .map(|_| char::from(b'0' + u8::try_from(random.below(75)).unwrap()))
+            .collect()
+    };
+    let texts: Vec<String> = (0..3 * ITEMS).map(|_| text()).collect();
+    for (key, text) in texts.iter().enumerate() {
+        let put = client.put_item().table_name("table").item(PK.name, N(key.to_string()));
+        put.item("text", S(text.clone())).send().await.unwrap();
+    }
+    let mut damaged = Vec::new();
+    for at in 0..3 {
+        cluster.stop(at).await;
+    }
+    for at in 0..3 {
+        for text in texts.iter().skip(2 * at).take(2) {
+            let files = flip_text(&cluster.data(at), &text[5_000..5_020]);
+            assert!(!files.is_empty(), "no file of node {at} has the item");
+            damaged.extend(files);
+        }
+    }
+    cluster.start_all_again().await;
+    let writer = client.clone();
+    let writers = Writers::begin(30, move |at| put(&writer, "table", (1_000 + at % 7, 0), 1));
+
+    let all = until_ok(LIMIT, async || {
+        let pages = client.scan().table_name("table").consistent_read(true).into_paginator();
+        pages.items().send().try_collect().await.map_err(|error| format!("{error:?}"))
+    })
+    .await;
+    let found: BTreeSet<_> = all.iter().filter_map(|item| item.get("text")?.as_s().ok()).collect();
+    assert!(texts.iter().all(|text| found.contains(text)));
+    until_ok(LIMIT, async || {
+        cluster.try_admin(0, "scrub").await?;
+        let left = damaged.iter().find(|file| file.exists());
+        left.map_or(Ok(()), |file| Err(file.display().to_string()))
+    })
+    .await;
+    assert_eq!(writers.next(1).await.failed, 0);
+    for at in 0..3 {
+        assert_eq!(cluster.metric(at, "stator_replica_diverged_total").await, 0.0);
+    }
+    cluster.assert_sound();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,16 +1,18 @@
 //! Compares the replicas of a partition that is led here, and has a minority rebuilt.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use stator_model::{LogIndex, NodeId, PartitionId};
-use stator_replica::{Event, digest};
+use stator_replica::Event;
+use stator_replica::digest::{self, Digest};
 
 use super::question::{Answer, Question, ask};
 use super::rest_after;
 use crate::{Environment, Observation, RETRY_AFTER, members};
 
 /// How long a replica may take to apply the request for a digest.
-const PATIENCE: Duration = Duration::from_secs(5);
+pub(super) const PATIENCE: Duration = Duration::from_secs(5);
 /// How often digests are taken before a partition is left unchecked.
 const ATTEMPTS: usize = 4;
 
@@ -100,11 +102,11 @@ fn names(env: &impl Environment, nodes: &[NodeId]) -> String {
     })
 }
 
-/// The digest of each replica, all at one index; `None` if the partition is not led here.
-async fn digests(
+/// Has all replicas take a view at one index, and returns the one here; `None` if the partition is not led here.
+pub(super) async fn request_digest(
     env: &impl Environment,
     partition: PartitionId,
-) -> Option<Vec<(NodeId, Option<u128>)>> {
+) -> Option<Arc<Digest>> {
     let (handle, request) = env.view(|view| {
         let handle = view.replicas.get(&partition).filter(|it| it.is_serving())?;
         let table = view.catalog.table(&view.catalog.partition(partition)?.table)?;
@@ -112,13 +114,21 @@ async fn digests(
     })?;
     let (before, deadline) = (request.found, env.now() + PATIENCE);
     env.send(Event::Upkeep(request));
-    let index = loop {
-        match handle.digest().map(|it| it.index()).filter(|index| *index > before) {
-            Some(index) => break index,
+    loop {
+        match handle.digest().filter(|it| it.index() > before) {
+            Some(digest) => return Some(digest),
             None if env.now() >= deadline || !handle.is_serving() => return None,
             None => env.sleep(RETRY_AFTER).await,
         }
-    };
+    }
+}
+
+/// The digest of each replica, all at one index.
+async fn digests(
+    env: &impl Environment,
+    partition: PartitionId,
+) -> Option<Vec<(NodeId, Option<u128>)>> {
+    let index = request_digest(env, partition).await?.index();
     let nodes = env.view(|view| members(&view.catalog, partition));
     let of = |node| async move { (node, digest_on(env, node, partition, index).await) };
     Some(env.all(nodes.into_iter().map(of).collect()).await)
@@ -141,6 +151,7 @@ async fn digest_on(
             Answer::Behind
             | Answer::Nothing
             | Answer::Marked
+            | Answer::Stretch { .. }
             | Answer::Progress(_)
             | Answer::Healthy(_) => return None,
         }

@@ -15,7 +15,7 @@ use crate::base::damage;
 use crate::base::nodes::ask_each;
 use crate::{DEADLINE, Environment, Rpc, replica};
 
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) enum Question {
     /// To scrub everything now.
@@ -24,13 +24,15 @@ pub(super) enum Question {
     Progress,
     /// To go on with the digest of a replica.
     Digest { partition: u64, index: u64 },
+    /// What the view of such a digest has from a key on: about so many bytes.
+    Stretch { partition: u64, index: u64, from: Vec<u8>, bytes: usize },
     /// To mark the replica of this partition as damaged.
     Rebuild(u64),
     /// Which of its replicas have data and no known damage.
     Healthy,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) enum Answer {
     Progress(ScrubProgress),
@@ -39,6 +41,11 @@ pub(super) enum Answer {
     /// It has read so many more bytes, and is to be asked again.
     Read(u64),
     Digest([u8; 16]),
+    /// Keys and values in Base64.
+    Stretch {
+        entries: Vec<(String, String)>,
+        is_last: bool,
+    },
     Marked,
     Healthy(Vec<u64>),
     /// The node has no such thing.
@@ -75,8 +82,9 @@ async fn ask_all(env: &impl Environment, question: Question) -> Result<Scrub, Fa
         let message = "a scrub needs feature level 14: upgrade all nodes, then run `stator-node admin raise-level`";
         return Err(Failure::new(Reason::Conflict, message));
     }
+    let question = &question;
     let of = |(node, name): (NodeId, String)| async move {
-        let answer = ask(env, node, question).await;
+        let answer = ask(env, node, question.clone()).await;
         let progress = if let Some(Answer::Progress(it)) = answer { Some(it) } else { None };
         NodeScrub { node: Id(node), name, progress }
     };
@@ -114,10 +122,13 @@ async fn answer_here(env: &impl Environment, question: Question) -> Option<Answe
         Question::Digest { partition, index } => {
             digest(env, PartitionId::new(partition), index).await
         }
+        Question::Stretch { partition, index, from, bytes } => {
+            super::patches::answer(env, (PartitionId::new(partition), index), from, bytes).await
+        }
         Question::Rebuild(partition) => {
             let handle = replica(env, PartitionId::new(partition))?;
             let why = "its records differ from those of most replicas";
-            damage::found(env, &handle, Damage::Lasting, why);
+            damage::found(env, &handle, Damage::Diverged, why);
             Some(Answer::Marked)
         }
         Question::Healthy => Some(Answer::Healthy(env.view(|view| {

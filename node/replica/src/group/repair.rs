@@ -9,6 +9,8 @@
 //! The replica keeps its id, its term and its vote, so the members never change. Only the damage of a tablet is repaired: the log is
 //! sound, and the replica counts for every majority except while its entries are withheld. That ends as soon as the others need it.
 //!
+//! If all replicas are damaged, the leader rebuilds one from a [patch](crate::patch), and then hands over to that.
+//!
 //! A sound replica moves to another keyspace of its store in the same way (ADR 51), but only among three healthy voters.
 
 use std::collections::BTreeMap;
@@ -28,6 +30,8 @@ pub(super) struct Repairs {
     /// The last answer of each member that has answered in this term.
     conditions: BTreeMap<u64, Condition>,
     rebuild: Option<Rebuild>,
+    /// The member whose rebuild began last. A patch may fail for lack of what only that one can read.
+    last_rebuilt: Option<u64>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -107,11 +111,15 @@ impl Group {
         if let Some(leadership) = &mut self.leadership {
             leadership.repairs.conditions.retain(|id, _| fit.contains(id));
         }
+        let mut patch = None;
         if self.handle.is_damaged() {
             self.wake();
-            self.set_rebuild(None);
             self.give_way(&fit, now);
-            return None;
+            patch = self.handle.patch();
+            if patch.is_none() {
+                self.set_rebuild(None);
+                return None;
+            }
         }
         if self.handle.wants_move() {
             self.wake();
@@ -122,7 +130,11 @@ impl Group {
             return None;
         };
         self.wake();
-        let is_due = rebuild.waits_for.is_some_and(|last| self.taken_in().get() >= last);
+        let index = patch.as_ref().map_or_else(|| self.taken_in(), |patch| patch.index());
+        let is_due = rebuild.waits_for.is_some_and(|last| index.get() >= last);
+        if patch.is_some() && rebuild.waits_for.is_some() && !is_due {
+            self.handle.want_newer_patch();
+        }
         let waits_for = rebuild.waits_for.filter(|_| !is_due);
         self.set_rebuild(Some(Rebuild { waits_for, ..rebuild }));
         let node = self.nodes.of(rebuild.member).filter(|_| is_due)?;
@@ -130,12 +142,14 @@ impl Group {
         let (to, term) = (ReplicaId::new(rebuild.member), self.raft.raft.term);
         let address = Address { to, from: self.replica, term };
         let (handle, cause) = (Arc::clone(&self.handle), SnapshotCause::Rebuild);
-        Some(SnapshotOrder { node, address, handle, cause })
+        Some(SnapshotOrder { node, address, handle, cause, patch })
     }
 
     fn set_rebuild(&mut self, rebuild: Option<Rebuild>) {
         if let Some(leadership) = &mut self.leadership {
-            leadership.repairs.rebuild = rebuild;
+            let repairs = &mut leadership.repairs;
+            repairs.rebuild = rebuild;
+            repairs.last_rebuilt = rebuild.map(|it| it.member).or(repairs.last_rebuilt);
         }
     }
 
@@ -207,7 +221,8 @@ impl Group {
         let member = repairs
             .members(Condition::Damaged)
             .chain(movers)
-            .find(is_ready)
+            .filter(is_ready)
+            .min_by_key(|id| Some(*id) == repairs.last_rebuilt)
             .filter(|_| may_begin)?;
         Some(Rebuild { member, waits_for: Some(raft.raft_log.last_index()) })
     }

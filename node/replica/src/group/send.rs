@@ -147,7 +147,8 @@ impl Group {
                     let (to, from) = (ReplicaId::new(message.to), self.replica);
                     let address = Address { to, from, term: message.term };
                     let (handle, cause) = (Arc::clone(&self.handle), SnapshotCause::CatchUp);
-                    snapshots.push(SnapshotOrder { node, address, handle, cause });
+                    let patch = handle.patch();
+                    snapshots.push(SnapshotOrder { node, address, handle, cause, patch });
                 }
                 Outgoing::Nothing => {}
             }

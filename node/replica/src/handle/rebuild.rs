@@ -1,8 +1,10 @@
 //! Why a replica is to be rebuilt: it is damaged, or it moves to another keyspace.
 
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use super::ReplicaHandle;
+use crate::patch::Patch;
 
 const SOUND: u8 = 0;
 
@@ -11,8 +13,10 @@ const SOUND: u8 = 0;
 pub enum Damage {
     /// Some items cannot be decoded. That is over once all of them are replaced.
     Undecodable = 1,
-    /// A file is damaged, or the replica differs from the others. Only a rebuild ends that.
+    /// A file is damaged. Only a rebuild ends that.
     Lasting = 2,
+    /// The replica differs from the others. So not even what it can read is good for a patch.
+    Diverged = 3,
 }
 
 #[derive(Default)]
@@ -22,6 +26,9 @@ pub(super) struct Flags {
     /// It leads, and no healthy replica could take over.
     is_last_copy: AtomicBool,
     wants_move: AtomicBool,
+    /// The task that has made it owns it, so no group waits for a task that has ended.
+    patch: Mutex<Weak<Patch>>,
+    wants_newer_patch: AtomicBool,
 }
 
 impl ReplicaHandle {
@@ -41,7 +48,9 @@ impl ReplicaHandle {
     /// How it was [marked](Self::mark_damaged).
     pub fn damage(&self) -> Option<Damage> {
         let marked = self.rebuild.damage.load(Ordering::Acquire);
-        [Damage::Undecodable, Damage::Lasting].into_iter().find(|damage| *damage as u8 == marked)
+        [Damage::Undecodable, Damage::Lasting, Damage::Diverged]
+            .into_iter()
+            .find(|damage| *damage as u8 == marked)
     }
 
     /// Whether it was.
@@ -74,6 +83,26 @@ impl ReplicaHandle {
         self.is_damaged()
             && !self.rebuild.is_last_copy.load(Ordering::Acquire)
             && self.lease().is_some()
+    }
+
+    /// Has this last copy send its snapshots from a patch, for as long as the caller keeps that.
+    pub fn offer_patch(&self, patch: &Arc<Patch>) {
+        self.rebuild.wants_newer_patch.store(false, Ordering::Release);
+        *self.rebuild.patch.lock().unwrap_or_else(PoisonError::into_inner) = Arc::downgrade(patch);
+    }
+
+    /// Whether its group waits for another one.
+    pub fn wants_newer_patch(&self) -> bool {
+        self.rebuild.wants_newer_patch.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn want_newer_patch(&self) {
+        self.rebuild.wants_newer_patch.store(true, Ordering::Release);
+    }
+
+    pub(crate) fn patch(&self) -> Option<Arc<Patch>> {
+        let patch = self.rebuild.patch.lock().unwrap_or_else(PoisonError::into_inner).upgrade();
+        patch.filter(|_| self.is_last_copy() && self.damage() == Some(Damage::Lasting))
     }
 
     pub(crate) fn set_last_copy(&self, is_last_copy: bool) {
