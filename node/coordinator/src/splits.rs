@@ -26,6 +26,8 @@ pub(crate) use self::due::watch;
 
 /// How long a step has to show before it is taken again.
 const AGAIN_AFTER: Duration = Duration::from_millis(100);
+/// How long a split waits for its partition to begin in the archive. Without a usable object store that never happens.
+const ARCHIVE_TIME: Duration = Duration::from_secs(10);
 const UNREADABLE: &str = "a partition cannot be read for its split";
 
 /// What the leader of a parent has to do next.
@@ -77,13 +79,16 @@ async fn cut(
     planned: PlannedSplit,
 ) -> Option<()> {
     let share = distribution(here, parent).await?.share_from(&planned.border);
+    let impatient_at = here.now() + ARCHIVE_TIME;
     while let Some((step, table)) = here.view(|picture| next_step(&picture.catalog, parent))
         && step == SplitStep::Cut(planned.clone())
     {
         let request = split::prepare(here.engine(), parent, &table, (planned.clone(), share));
         let request = here.readable(parent.partition(), UNREADABLE, request)?;
         here.step().await;
-        here.send(Event::Split(Box::new(request)));
+        if !request.precedes_archive() || here.now() >= impatient_at {
+            here.send(Event::Split(Box::new(request)));
+        }
         here.changed(AGAIN_AFTER).await;
     }
     Some(())

@@ -37,6 +37,14 @@ pub struct SplitRequest {
     pub(crate) archive: Option<Inheritance>,
 }
 
+impl SplitRequest {
+    /// Whether the table is archived, and the partition has not begun with that. Its child would then begin by itself, perhaps after an
+    /// instant that the parent has promised to a backup.
+    pub fn precedes_archive(&self) -> bool {
+        self.archive.as_ref().is_some_and(|it| !it.has_begun())
+    }
+}
+
 /// Reads what the child of a planned split inherits.
 ///
 /// # Errors

@@ -227,6 +227,10 @@ pub(crate) struct Inheritance {
 }
 
 impl Inheritance {
+    pub(crate) const fn has_begun(&self) -> bool {
+        self.progress.is_some()
+    }
+
     /// The notes of both, when a partition with this range is split then. The parent's log has all that was written before.
     pub(crate) fn effects(
         &self,

@@ -38,6 +38,14 @@ fn find_nothing(of: &str, plan: fn(u64) -> Plan) {
     println!("evidence: simulated {of} seeds={seeds} proofs={proofs} violations=0");
 }
 
+/// A split was read before its partition had begun in the archive. The child began by itself, after the instant of a backup.
+#[test]
+fn the_first_backup_of_a_table_survives_a_split() {
+    if let Err(failure) = run(&Plan::stepping_cluster(4_079)) {
+        panic!("{failure}");
+    }
+}
+
 /// A node whose catalog was behind answered for the time before recovery was disabled, and a backup got an instant in the gap.
 #[test]
 fn a_backup_counts_no_answer_about_an_earlier_time_in_the_archive() {
