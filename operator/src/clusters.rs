@@ -88,6 +88,15 @@ impl Clusters {
         }
     }
 
+    /// Notes that no node answers, unless something is known of this namespace.
+    pub(crate) fn note_unless_known(&self, namespace: &str) {
+        self.0
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .entry(namespace.to_owned())
+            .or_default();
+    }
+
     /// Sets the client for the cluster of this namespace; `None` if no node answers.
     pub(crate) fn set(&self, namespace: &str, client: Option<Client>) {
         let tables = tokio::sync::Mutex::default();

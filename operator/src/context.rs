@@ -1,29 +1,22 @@
 //! What the controllers share: the client of the API server, and what they know of the clusters.
 
 use std::collections::{BTreeMap, HashMap};
-use std::fmt::Debug;
-use std::future::Future;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use k8s_openapi::NamespaceResourceScope;
-use k8s_openapi::api::core::v1::ObjectReference;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
-use kube::api::{DynamicObject, Patch, PatchParams, PostParams};
+use k8s_openapi::api::core::v1::{Namespace, ObjectReference};
+use kube::api::{ApiResource, DynamicObject, Patch, PatchParams, PostParams};
 use kube::runtime::controller::Action;
 use kube::runtime::events::{Event, EventType, Recorder};
-use kube::runtime::finalizer::{self, finalizer};
 use kube::{Api, Client, Resource, ResourceExt};
 use serde::Serialize;
-use serde::de::DeserializeOwned;
 use serde_json::json;
-use tokio::time::Instant;
 
 use crate::cli::Cli;
 use crate::clusters::Clusters;
 use crate::error::{Chain, Error};
-use crate::kinds::{NodePoolSpec, ObjectStoreSpec, Phase, Reason, Verdict};
+use crate::kinds::{NodePoolSpec, ObjectStoreSpec};
 use crate::metrics::Metrics;
 use crate::node_pool::Rollout;
 use crate::objects::{Object, Platform, Sent};
@@ -31,14 +24,6 @@ use crate::scaling::Scalers;
 
 /// The field manager of all that the operator writes.
 pub(crate) const MANAGER: &str = "stator-operator";
-/// The operator does nothing about an object with this annotation, unless its value is "false".
-pub(crate) const PAUSED: &str = "stator.dev/paused";
-/// When an object is reconciled again if nothing is to be done.
-pub(crate) const RESYNC: Duration = Duration::from_secs(600);
-/// When an object is reconciled again while work is under way.
-const PACE: Duration = Duration::from_secs(2);
-/// When an object is reconciled again that depends on an object store, another region or a load balancer. No watch reports a change there.
-const OUTSIDE_PACE: Duration = Duration::from_secs(10);
 /// How long to wait after the first failure, and after many.
 const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(120));
 
@@ -60,8 +45,8 @@ pub(crate) struct Context {
     pub(crate) pool_defaults: Option<NodePoolSpec>,
     /// The `spec` of the stores that it creates, if it does.
     pub(crate) store_defaults: Option<ObjectStoreSpec>,
-    has_backup_kinds: AtomicBool,
-    has_restore_kind: AtomicBool,
+    /// Whether the tables of clients get objects.
+    pub(crate) mirrors_tables: bool,
     recorder: Recorder,
     /// What admission webhooks change in objects of the operator, by namespace and object.
     rewritten: Mutex<BTreeMap<(String, String), String>>,
@@ -91,30 +76,27 @@ impl Context {
             namespace: cli.pod_namespace.clone(),
             pool_defaults: nodes.create_default_pool.then_some(pool_defaults),
             store_defaults,
-            has_backup_kinds: AtomicBool::new(false),
-            has_restore_kind: AtomicBool::new(false),
+            mirrors_tables: cli.mirror_tables,
             rewritten: Mutex::default(),
             failures: Mutex::default(),
         }
     }
 
-    /// Whether the API server has the kinds for backups. If not, its `Table` is of an earlier release, too: it refuses a status with the
-    /// fields for backups, and drops them from a `spec`.
-    pub(crate) fn has_backup_kinds(&self) -> bool {
-        self.has_backup_kinds.load(Ordering::Relaxed)
+    /// The objects of a kind in a namespace, or in all. Those of stator.dev are read by `driver::read`.
+    pub(crate) fn api<K>(&self, namespace: Option<&str>) -> Api<K>
+    where
+        K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
+    {
+        match namespace {
+            Some(namespace) => Api::namespaced(self.client.clone(), namespace),
+            None => Api::all(self.client.clone()),
+        }
     }
 
-    pub(crate) fn note_backup_kinds(&self) {
-        self.has_backup_kinds.store(true, Ordering::Relaxed);
-    }
-
-    /// Whether it has the kind ClusterRestore. If not, its `Table` lacks some fields of `restoreSummary`, too.
-    pub(crate) fn has_restore_kind(&self) -> bool {
-        self.has_restore_kind.load(Ordering::Relaxed)
-    }
-
-    pub(crate) fn note_restore_kind(&self) {
-        self.has_restore_kind.store(true, Ordering::Relaxed);
+    /// Whether a namespace is being deleted.
+    pub(crate) async fn is_namespace_deleted(&self, namespace: &str) -> Result<bool, Error> {
+        let found = Api::<Namespace>::all(self.client.clone()).get_metadata_opt(namespace).await?;
+        Ok(found.is_none_or(|it| it.metadata.deletion_timestamp.is_some()))
     }
 
     /// Writes an object unless it is there already as it is to be. Returns whether it was written.
@@ -189,20 +171,16 @@ impl Context {
     }
 
     /// Writes the part of an object's status that belongs to this field manager.
-    pub(crate) async fn write_status<K>(
+    pub(crate) async fn write_status<K: Resource<DynamicType = ()>>(
         &self,
         object: &K,
         manager: &str,
         status: &impl Serialize,
-    ) -> Result<(), Error>
-    where
-        K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
-            + Clone
-            + Debug
-            + DeserializeOwned,
-    {
-        let namespace = object.namespace().unwrap_or_default();
-        let api: Api<K> = Api::namespaced(self.client.clone(), &namespace);
+    ) -> Result<(), Error> {
+        let (namespace, kind) =
+            (object.namespace().unwrap_or_default(), ApiResource::erase::<K>(&()));
+        // Without its type: the answer has the whole object, which may be unreadable.
+        let api: Api<DynamicObject> = Api::namespaced_with(self.client.clone(), &namespace, &kind);
         let patch = json!({
             "apiVersion": K::api_version(&()),
             "kind": K::kind(&()),
@@ -212,20 +190,6 @@ impl Context {
         api.patch_status(&object.name_any(), &how, &Patch::Apply(patch)).await?;
         self.metrics.wrote(&K::kind(&()));
         Ok(())
-    }
-
-    /// Reports a verdict by an Event if the conditions had another reason before.
-    pub(crate) async fn announce<K>(&self, object: &K, verdict: &Verdict, before: &[Condition])
-    where
-        K: Resource<DynamicType = ()>,
-    {
-        if verdict.differs_from(before) {
-            let lasting =
-                [Reason::NodeCannotRun, Reason::RemoteUnreachable, Reason::ReplicaUnreachable];
-            let is_trouble = verdict.phase == Phase::Stalled || lasting.contains(&verdict.reason);
-            let kind = if is_trouble { EventType::Warning } else { EventType::Normal };
-            self.record_event(object, kind, verdict.reason.name(), &verdict.message).await;
-        }
     }
 
     /// Reports by an Event what the operator does about an object, or what is wrong with it.
@@ -247,54 +211,15 @@ impl Context {
         publish(&recorder, about, EventType::Normal, reason, note).await;
     }
 
-    /// Reconciles an object, and counts how that ends and how long it takes.
-    pub(crate) async fn measure<K>(
-        &self,
-        object: &K,
-        reconcile: impl Future<Output = Result<Action, Error>>,
-    ) -> Result<Action, Error>
+    /// Counts how a reconciliation has ended, and how long it took.
+    pub(crate) fn reconciled<K>(&self, object: &K, failure: Option<&Error>, took: Duration)
     where
         K: Resource<DynamicType = ()>,
     {
-        let began = Instant::now();
-        let result = reconcile.await;
-        let outcome = result.as_ref().map_or_else(Error::kind, |_| "ok");
-        self.metrics.reconciled(&K::kind(&()), outcome, began.elapsed());
-        if result.is_ok() {
+        self.metrics.reconciled(&K::kind(&()), failure.map_or("ok", Error::kind), took);
+        if failure.is_none() {
             self.failures.lock().unwrap_or_else(PoisonError::into_inner).remove(&key(object));
         }
-        result
-    }
-
-    /// The same for an object with a finalizer, which is removed once `handle` has cleaned up.
-    pub(crate) async fn finalized<K, F>(
-        &self,
-        object: Arc<K>,
-        name: &str,
-        handle: impl FnOnce(finalizer::Event<K>) -> F,
-    ) -> Result<Action, Error>
-    where
-        K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
-            + Clone
-            + Debug
-            + Serialize
-            + DeserializeOwned,
-        F: Future<Output = Result<Action, Error>>,
-    {
-        let api = Api::namespaced(self.client.clone(), &object.namespace().unwrap_or_default());
-        let reconciled = async {
-            finalizer(&api, name, Arc::clone(&object), handle).await.map_err(|error| match error {
-                finalizer::Error::ApplyFailed(error) | finalizer::Error::CleanupFailed(error) => {
-                    error
-                }
-                finalizer::Error::AddFinalizer(error)
-                | finalizer::Error::RemoveFinalizer(error) => error.into(),
-                finalizer::Error::UnnamedObject | finalizer::Error::InvalidFinalizer => {
-                    Error::Unreadable { what: format!("{} {}", K::kind(&()), object.name_any()) }
-                }
-            })
-        };
-        self.measure(&*object, reconciled).await
     }
 
     /// When to try again after a failure: later each time, and not all at once.
@@ -333,53 +258,8 @@ async fn publish(
     }
 }
 
-/// When to reconcile an object again that is in this phase.
-pub(crate) fn requeue(phase: Phase) -> Action {
-    match phase {
-        Phase::Ready | Phase::Stalled => Action::requeue(spread(RESYNC)),
-        Phase::Reconciling => Action::requeue(spread(PACE)),
-    }
-}
-
-/// When to reconcile an object again that has this verdict.
-pub(crate) fn requeue_for(verdict: &Verdict) -> Action {
-    let outside = [
-        Reason::ArchiveFound,
-        Reason::Unrestorable,
-        Reason::RestoreFailing,
-        Reason::ExpiryPaused,
-        Reason::WaitingForRestore,
-        Reason::NotRestored,
-        Reason::KeyMissing,
-        Reason::DisksLost,
-        Reason::StoreFailing,
-        Reason::WaitingForSecret,
-        Reason::WaitingForTable,
-        Reason::WaitingForUpgrade,
-        Reason::UpgradeQueued,
-        Reason::WaitingForAddress,
-        Reason::WaitingForRemoteCluster,
-        Reason::RemoteUnreachable,
-        Reason::Replicating,
-        Reason::Detached,
-        Reason::ReplicaUnreachable,
-        Reason::ClockSkew,
-        Reason::SettingsDiffer,
-        Reason::CreationFailed,
-    ];
-    match outside.contains(&verdict.reason) {
-        true => Action::requeue(spread(OUTSIDE_PACE)),
-        false => requeue(verdict.phase),
-    }
-}
-
-/// Whether a user paused an object.
-pub(crate) fn is_paused(object: &impl ResourceExt) -> bool {
-    object.annotations().get(PAUSED).is_some_and(|value| value != "false")
-}
-
 /// This time or up to a quarter less, so that objects are not reconciled all at once.
-fn spread(time: Duration) -> Duration {
+pub(crate) fn spread(time: Duration) -> Duration {
     time.mul_f64(1.0 - fastrand::f64() / 4.0)
 }
 

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use stator_admin::api::Reason as Refusal;
 use stator_admin_client::Error as RequestError;
 
 use crate::authority;
@@ -29,7 +30,7 @@ pub(crate) enum Error {
     /// The system gives no random numbers.
     #[error("the operator's host gives no random numbers: move the operator to another host")]
     Random(#[from] getrandom::Error),
-    /// An object that is deleted stays for now, because its table is not released.
+    /// A deleted object stays for now, or a status was about an older version of its object. That is not logged.
     #[error("the object stays")]
     Stays,
 }
@@ -70,6 +71,38 @@ impl Error {
             Self::Random(_) => "random",
             Self::Stays => "waiting",
         }
+    }
+}
+
+/// What a failed request to the nodes means for an object.
+pub(crate) fn failed(error: RequestError) -> Result<Verdict, Error> {
+    match error {
+        RequestError::Refused(failure) => {
+            let (reason, message) = (failure.reason, failure.message);
+            Ok(if reason == Refusal::UnderWay {
+                Verdict::reconciling(Reason::TableBusy, message)
+            } else if matches!(reason, Refusal::Unavailable | Refusal::Unknown) {
+                Verdict::reconciling(Reason::WaitingForNodes, message)
+            } else if reason == Refusal::StoreUnavailable {
+                Verdict::reconciling(Reason::WaitingForObjectStore, message)
+            } else if reason == Refusal::ArchiveFound {
+                let text = format!(
+                    "{message}; or bring all tables back at one instant by a ClusterRestore"
+                );
+                Verdict::stalled(Reason::ArchiveFound, text)
+            } else if reason == Refusal::Unrestorable {
+                Verdict::stalled(Reason::Unrestorable, message)
+            } else {
+                Verdict::stalled(Reason::Refused, message)
+            })
+        }
+        // The text does not name the node that was tried last: it would change each time.
+        RequestError::NoNode
+        | RequestError::Unreachable { .. }
+        | RequestError::Untrusted { .. } => {
+            Ok(Verdict::reconciling(Reason::WaitingForNodes, "no node answers: see the NodePool"))
+        }
+        RequestError::Unexpected { .. } => Err(error.into()),
     }
 }
 

@@ -9,7 +9,6 @@ use kube::api::{ListParams, Patch, PatchParams};
 use serde_json::json;
 
 use crate::context::{Context, MANAGER};
-use crate::databases::api;
 use crate::error::Error;
 use crate::kinds::{Reason, Verdict};
 
@@ -28,7 +27,7 @@ pub(crate) async fn protect<'a>(
     namespace: &str,
     context: &Context,
 ) -> Result<Option<&'a str>, Error> {
-    let secrets = api::<Secret>(context, Some(namespace));
+    let secrets = context.api::<Secret>(Some(namespace));
     let labelled = secrets.list_metadata(&ListParams::default().labels(label)).await?;
     let labelled: Vec<String> = labelled.iter().map(ResourceExt::name_any).collect();
     let how = PatchParams { field_manager: Some(MANAGER.to_owned()), ..PatchParams::default() };

@@ -1,5 +1,4 @@
-//! The kinds of objects that users write: `Table`, `NodePool`, `ObjectStore`, `Backup`, `BackupSchedule`, `RemoteCluster`,
-//! `ClusterRestore`, `GlobalTable`, `AccessKey`, `Trigger` and `Migration`, of the group stator.dev.
+//! The kinds of objects that users write, of the group stator.dev.
 //!
 //! Here are their types, their schemas, and the rules that the API server checks. Every field has an effect. Defaults of a `spec` are
 //! applied by the code that reads it, never by the schema: an object stays as it was written, and tools that compare it with Git find no
@@ -22,6 +21,7 @@ mod reference;
 mod remote_cluster;
 mod scaling;
 mod security;
+mod stand_in;
 mod table;
 mod trigger;
 
@@ -40,6 +40,7 @@ pub use cluster_restore::{
     RestoredTable, StoredBackup,
 };
 pub use condition::{Phase, Verdict, condition, is_ready};
+pub(crate) use crd::unknown_field;
 pub use crd::{definitions, files};
 pub use global_table::{
     ConsistencyMode, GlobalTable, GlobalTableSpec, GlobalTableStatus, ReplicaDeletionPolicy,
@@ -63,10 +64,31 @@ pub use security::{
     Audit, ClientService, ClientTls, Encryption, EncryptionKey, Ingress, KeyPlugin, VaultKey,
     VaultLogin,
 };
+pub use stand_in::read_object;
 pub use table::{
     DeletionPolicy, IndexStatus, Partitions, Table, TableObjectSpec, TableObjectStatus,
 };
 pub use trigger::{Trigger, TriggerSpec, TriggerStatus};
+
+/// Calls a macro with the list of all kinds, each with the name of its module here and of its folder in the crate.
+macro_rules! with_all {
+    ($then:ident) => {
+        $then! {
+            Table in table,
+            NodePool in node_pool,
+            ObjectStore in object_store,
+            Backup in backup,
+            BackupSchedule in backup_schedule,
+            ClusterRestore in cluster_restore,
+            RemoteCluster in remote_cluster,
+            GlobalTable in global_table,
+            AccessKey in access_key,
+            Trigger in trigger,
+            Migration in migration
+        }
+    };
+}
+pub(crate) use with_all;
 
 /// The group of the kinds. The operator's labels and annotations begin with it.
 pub const GROUP: &str = "stator.dev";

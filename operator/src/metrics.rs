@@ -22,6 +22,7 @@ pub(crate) struct Metrics {
     reconciles: IntCounterVec,
     seconds: HistogramVec,
     writes: IntCounterVec,
+    watch_failures: IntCounterVec,
     /// Each adds the objects of a store to `objects`.
     stores: Mutex<Vec<Box<dyn Fn() + Send + Sync>>>,
 }
@@ -68,6 +69,13 @@ impl Metrics {
             ),
             &["kind"],
         )?;
+        let watch_failures = IntCounterVec::new(
+            Opts::new(
+                "stator_operator_watch_failures_total",
+                "How often the objects of a kind could not be listed or watched",
+            ),
+            &["kind"],
+        )?;
         let registry = prometheus::default_registry().clone();
         registry.register(Box::new(works.clone()))?;
         registry.register(Box::new(objects.clone()))?;
@@ -75,8 +83,19 @@ impl Metrics {
         registry.register(Box::new(reconciles.clone()))?;
         registry.register(Box::new(seconds.clone()))?;
         registry.register(Box::new(writes.clone()))?;
+        registry.register(Box::new(watch_failures.clone()))?;
         let stores = Mutex::default();
-        Ok(Self { registry, works, objects, held, reconciles, seconds, writes, stores })
+        Ok(Self {
+            registry,
+            works,
+            objects,
+            held,
+            reconciles,
+            seconds,
+            writes,
+            watch_failures,
+            stores,
+        })
     }
 
     /// From now on this operator works.
@@ -85,7 +104,7 @@ impl Metrics {
     }
 
     /// From now on counts the objects of this store, too, by their conditions.
-    pub(crate) fn count<K>(&self, store: Store<K>, conditions: fn(&K) -> Option<&Vec<Condition>>)
+    pub(crate) fn count<K>(&self, store: Store<K>, conditions: fn(&K) -> &[Condition])
     where
         K: Resource<DynamicType = ()> + Clone + Send + Sync + 'static,
     {
@@ -93,9 +112,12 @@ impl Metrics {
         let count = move || {
             for object in store.state() {
                 let namespace = object.namespace().unwrap_or_default();
-                for Condition { type_, status, reason, .. } in
-                    conditions(&object).into_iter().flatten()
-                {
+                if conditions(&object).is_empty() {
+                    objects
+                        .with_label_values(&[&*kind, &namespace, "Reconciling", "NotObserved"])
+                        .inc();
+                }
+                for Condition { type_, status, reason, .. } in conditions(&object) {
                     if type_ == BACKUPS_HEALTHY {
                         continue;
                     }
@@ -117,6 +139,10 @@ impl Metrics {
     pub(crate) fn reconciled(&self, kind: &str, outcome: &str, took: Duration) {
         self.reconciles.with_label_values(&[kind, outcome]).inc();
         self.seconds.with_label_values(&[kind]).observe(took.as_secs_f64());
+    }
+
+    pub(crate) fn watch_failed(&self, kind: &str) {
+        self.watch_failures.with_label_values(&[kind]).inc();
     }
 
     pub(crate) fn wrote(&self, kind: &str) {
@@ -143,6 +169,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::driver::Object;
     use crate::kinds::{NodePool, Reason, Verdict};
 
     fn pool(verdict: &Verdict) -> NodePool {
@@ -161,7 +188,7 @@ mod tests {
     fn objects_are_counted_as_they_are_now() {
         let metrics = Metrics::new().expect("names are good");
         let (pools, mut writer) = reflector::store();
-        metrics.count(pools, |pool: &NodePool| pool.status.as_ref().map(|it| &it.conditions));
+        metrics.count(pools, NodePool::conditions);
         let count = || {
             let text = String::from_utf8(metrics.text().expect("a text")).expect("UTF-8");
             let objects = text.lines().filter(|line| line.starts_with("stator_operator_objects{"));
@@ -177,6 +204,9 @@ mod tests {
             );
             assert_eq!(count(), [format!("stator_operator_objects{{{labels}}} 1")]);
         }
+        let new = NodePool { status: None, ..pool(&Verdict::paused()) };
+        writer.apply_watcher_event(&watcher::Event::Apply(new));
+        assert!(count()[0].contains(r#"reason="NotObserved"} 1"#), "{:?}", count());
         writer.apply_watcher_event(&watcher::Event::Delete(pool(&Verdict::paused())));
         assert_eq!(count(), [""; 0]);
     }

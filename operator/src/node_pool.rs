@@ -1,28 +1,24 @@
-//! The controller of `NodePool` objects: creates what a cluster consists of, has its nodes come, go and restart, and reports how it is.
+//! `NodePool`: creates what a cluster consists of, has its nodes come, go and restart, and reports how it is.
 //!
 //! [`collect`] finds out what there is, [`plan`] decides, [`apply`] writes objects, and [`actions`] does the rest, such as to restart a node.
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 
-use futures_util::future::join;
-use futures_util::{FutureExt, StreamExt};
 use k8s_openapi::api::apps::v1::StatefulSet;
-use kube::runtime::controller::{Action, Config};
-use kube::runtime::reflector::{self, Store};
-use kube::runtime::{Controller, Predicate, WatchStreamExt, predicates, watcher};
-use kube::{Api, ResourceExt};
+use kube::ResourceExt;
+use kube::runtime::{Controller, watcher};
 use stator_admin::api::Command;
 
 use self::authorities::Authorities;
 use self::observed::Cluster;
 use self::plan::{Plan, PoolAction};
-use crate::context::{Context, MANAGER, Shared, is_paused, requeue_for};
+use crate::context::Context;
+use crate::driver::{Kind, Object, Outcome, Scope};
 use crate::error::Error;
 use crate::kinds::{NodePool, NodePoolStatus, Phase, Reason, Verdict};
-use crate::objects;
 use crate::objects::Frame;
-use crate::{layout, obstacles};
+use crate::{layout, objects, obstacles};
 
 mod access;
 mod actions;
@@ -32,11 +28,11 @@ mod authorities;
 mod claims;
 mod client_tls;
 mod collect;
+mod connect;
 mod damaged;
 mod lost;
 pub(crate) mod notes;
 mod observed;
-mod orphans;
 mod other_zones;
 mod plan;
 mod recovery;
@@ -47,104 +43,64 @@ mod status;
 mod triggers;
 
 pub(crate) use access::{Key, REVOKE};
-pub(crate) use claims::is_namespace_deleted;
 pub(crate) use rollout::Rollout;
 
 pub(crate) use self::observed::Disk;
 
-/// Pools that are reconciled at the same time.
-const AT_ONCE: u16 = 16;
+impl Kind for NodePool {
+    const AT_ONCE: u16 = 16;
+    const WAITS_FOR_POOL: bool = false;
 
-/// Reconciles all pools of a namespace, or of all, until the process stops. Returns the store of these pools, too.
-pub(crate) fn run<S>(
-    context: &Shared,
-    namespace: Option<&str>,
-    stop: S,
-) -> (Store<NodePool>, impl Future<Output = ()> + use<S>)
-where
-    S: Future<Output = ()> + Send + Sync + 'static,
-{
-    let client = || context.client.clone();
-    let (pools, sets): (Api<NodePool>, Api<StatefulSet>) = match namespace {
-        Some(name) => (Api::namespaced(client(), name), Api::namespaced(client(), name)),
-        None => (Api::all(client()), Api::all(client())),
-    };
-    let (store, writer) = reflector::store();
-    // The controller writes into status itself: only other changes matter, and what auto-scaling decides.
-    let scaled = |pool: &NodePool| {
-        let scaled = pool.status.as_ref().map(|it| &it.scaled);
+    async fn advance(&self, scope: &Scope, status: &mut NodePoolStatus) -> Result<Outcome, Error> {
+        let (pool, namespace, context) = (&self.effective(), &self.home(), &scope.context);
+        let advanced = advance(pool, namespace, context, status).await;
+        // Other objects do not depend on whether the pool has got this far.
+        if advanced.is_err() || !context.clusters.is_known(namespace) {
+            self.observe(scope).await;
+        }
+        let verdict = obstacles::explain(pool, advanced?, status, context).await?;
+        if pool.is_scaled() {
+            context.scalers.wake(namespace);
+        }
+        Ok(verdict.into())
+    }
+
+    /// What belongs to the pool is deleted with it; the cluster's id and the disks stay.
+    async fn release(
+        &self,
+        scope: &Scope,
+        _: &mut NodePoolStatus,
+    ) -> Result<Option<Verdict>, Error> {
+        scope.context.clusters.set(&self.home(), None);
+        Ok(None)
+    }
+
+    async fn observe(&self, scope: &Scope) {
+        connect::connect(&self.home(), scope).await;
+    }
+
+    fn own_status(&self) -> NodePoolStatus {
+        self.status.clone().unwrap_or_default().without_scaling()
+    }
+
+    /// What auto-scaling decides.
+    fn inputs(&self) -> Option<u64> {
+        let scaled = self.status.as_ref().map(|it| &it.scaled);
         Some(BuildHasherDefault::<DefaultHasher>::default().hash_one(scaled))
-    };
-    let relevant = predicates::generation.combine(predicates::annotations).combine(scaled);
-    let stream = reflector::reflector(writer, watcher(pools, watcher::Config::default()))
-        .default_backoff()
-        .applied_objects()
-        .predicate_filter(relevant, Default::default());
-    let ours = watcher::Config::default().labels("app.kubernetes.io/managed-by=stator-operator");
-    let stop = stop.shared();
-    let claims = claims::run(Arc::clone(context), namespace, stop.clone());
-    let running = Controller::for_stream(stream, store.clone())
-        .owns(sets, ours)
-        .reconcile_on(triggers::from_nodes(Arc::clone(context), store.clone()))
-        .reconcile_on(triggers::from_deletions(&context.client, namespace, store.clone()))
-        .with_config(Config::default().concurrency(AT_ONCE))
-        .graceful_shutdown_on(stop)
-        .run(
-            async |pool, context| context.measure(&*pool, reconcile(&pool, &context)).await,
-            |pool, error, context| context.retry(&*pool, error),
-            Arc::clone(context),
-        );
-    (store, join(running.for_each(async |_| {}), claims).map(|_| ()))
-}
+    }
 
-async fn reconcile(pool: &NodePool, context: &Context) -> Result<Action, Error> {
-    let namespace = pool.namespace().unwrap_or_default();
-    if pool.metadata.deletion_timestamp.is_some() {
-        // What belongs to the pool is deleted with it; the cluster's id and the disks stay.
-        context.clusters.set(&namespace, None);
-        return Ok(Action::await_change());
+    fn wake(controller: Controller<Self>, scope: &Arc<Scope>) -> Controller<Self> {
+        let ours =
+            watcher::Config::default().labels("app.kubernetes.io/managed-by=stator-operator");
+        controller
+            .owns(scope.context.api::<StatefulSet>(scope.namespace()), ours)
+            .reconcile_on(triggers::from_nodes(Arc::clone(scope)))
+            .reconcile_on(triggers::from_deletions(scope))
     }
-    let pool = &pool.effective();
-    let mut status = pool.status.clone().unwrap_or_default().without_scaling();
-    if is_paused(pool) {
-        report(pool, &Verdict::paused(), status, context).await?;
-        return Ok(Action::await_change());
-    }
-    match advance(pool, &namespace, context, &mut status).await {
-        Ok(verdict) => {
-            let verdict = obstacles::explain(pool, verdict, &status, context).await?;
-            report(pool, &verdict, status, context).await?;
-            if pool.is_scaled() {
-                context.scalers.wake(&namespace);
-            }
-            Ok(requeue_for(&verdict))
-        }
-        Err(error) => {
-            report(pool, &error.verdict(), status, context).await?;
-            Err(error)
-        }
-    }
-}
 
-/// Writes the status of a pool if it has changed.
-async fn report(
-    pool: &NodePool,
-    verdict: &Verdict,
-    mut status: NodePoolStatus,
-    context: &Context,
-) -> Result<(), Error> {
-    let before = pool.status.clone().map(NodePoolStatus::without_scaling);
-    let before = before.as_ref();
-    let generation = pool.metadata.generation;
-    let now = k8s_openapi::jiff::Timestamp::now();
-    status.observed_generation = generation;
-    status.conditions = verdict.conditions(&status.conditions, generation, now);
-    if before != Some(&status) {
-        context.write_status(pool, MANAGER, &status).await?;
-        let before = before.map(|it| it.conditions.as_slice()).unwrap_or_default();
-        context.announce(pool, verdict, before).await;
+    async fn background(scope: &Arc<Scope>) {
+        claims::run(scope).await;
     }
-    Ok(())
 }
 
 /// Brings the cluster one step closer to what the pool says. Returns how far it is.
@@ -230,11 +186,7 @@ async fn advance(
         access::allow(key.as_ref(), pool, namespace, &client, &mut notes, context).await?;
     }
     if answers && verdict.phase == Phase::Ready {
-        let names = orphans::release(pool, namespace, &client, context).await?;
-        if !names.is_empty() {
-            let names = names.join(", ");
-            verdict.message = format!("{}; tables without an object: {names}", verdict.message);
-        }
+        verdict.message += &status::retained(&client.tables().await?.tables);
     }
     if let Some(mistake) = mistake.or(awaited).filter(|_| verdict.phase == Phase::Ready) {
         verdict = mistake;

@@ -12,39 +12,35 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use axum::Router;
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use futures_util::future::join_all;
+use futures_util::FutureExt;
+use futures_util::future::{join_all, select_all};
 use k8s_openapi::api::core::v1::ResourceRequirements;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
-use kube::api::ListParams;
-use kube::{Api, Client, Config};
+use kube::core::object::HasSpec;
+use kube::{Client, Config, CustomResourceExt};
 use serde::de::DeserializeOwned;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::sync::{mpsc, watch};
+use tokio::sync::watch;
 use tracing_subscriber::EnvFilter;
 
-use crate::access_keys;
 use crate::cli::{Cli, LogFormat};
 use crate::context::{Context, Shared};
+use crate::driver::{self, Scope};
 use crate::error::Chain;
-use crate::kinds::{NodePool, NodePoolSpec, Storage, Table};
+use crate::kinds::{self, NodePool, NodePoolSpec, ObjectStore, Storage, Table};
 use crate::lease::Leadership;
 use crate::metrics::Metrics;
-use crate::{backups, cluster_restore, mirrors, node_pool, regions, scaling, table};
+use crate::scaling;
 
 /// The exit code after a second signal: 128 and SIGINT, as in shells.
 const EXIT_IMPATIENT: i32 = 130;
-/// How often to check whether the API server knows the kinds.
-const INTERVAL: Duration = Duration::from_secs(2);
-/// Tables that wait for a new status, at most. Others are found again later.
-const OUTDATED_TABLES: usize = 1_024;
 
 /// Why the process could not start, or go on.
 #[derive(Debug, thiserror::Error)]
@@ -107,9 +103,13 @@ fn start_again() -> io::Error {
 }
 
 async fn serve(cli: &Cli) -> Result<(), StartError> {
-    let stopped = signals()?;
+    let mut stopped = signals()?;
     let defaults = pool_defaults(cli.nodes.pool_defaults.as_deref())?;
-    let store = cli.nodes.store_defaults.as_deref().map(|path| read_spec(path, "an ObjectStore"));
+    let store = cli
+        .nodes
+        .store_defaults
+        .as_deref()
+        .map(|path| read_spec::<ObjectStore>(path, "an ObjectStore"));
     let defaults = (defaults, store.transpose()?);
     let client = kubernetes().await.map_err(StartError::Kubernetes)?;
     let leadership = cli.pod_name.as_ref().zip(cli.pod_namespace.as_deref());
@@ -128,12 +128,13 @@ async fn serve(cli: &Cli) -> Result<(), StartError> {
     let version = env!("CARGO_PKG_VERSION");
     tracing::info!(version, %address, image = cli.nodes.image, "starting");
 
-    let scopes: Vec<Option<&str>> = match cli.watch_namespaces.as_slice() {
-        [] => vec![None],
-        names => names.iter().map(|name| Some(name.as_str())).collect(),
+    let scopes: Vec<Arc<Scope>> = match cli.watch_namespaces.as_slice() {
+        [] => vec![Scope::new(&context, None, stopped.clone())],
+        names => names.iter().map(|it| Scope::new(&context, Some(it), stopped.clone())).collect(),
     };
     let begin = async {
-        kinds_are_there(&context, scopes.first().copied().flatten()).await;
+        // One is enough: a namespace that is deleted takes the operator's rights in it along.
+        select_all(scopes.iter().map(|scope| Box::pin(until_served(scope)))).await;
         is_ready.store(true, Ordering::Relaxed);
         if let Some(leadership) = &leadership {
             leadership.win().await;
@@ -141,12 +142,11 @@ async fn serve(cli: &Cli) -> Result<(), StartError> {
     };
     tokio::select! {
         () = begin => {}
-        () = until(stopped.clone()) => return Ok(()),
+        _ = stopped.wait_for(|stopped| *stopped) => return Ok(()),
     }
     context.metrics.works();
     tracing::info!(namespaces = ?cli.watch_namespaces, "working");
-    let work =
-        join_all(scopes.into_iter().map(|scope| run_controllers(&context, scope, cli, &stopped)));
+    let work = join_all(scopes.iter().map(|scope| run_controllers(scope, cli)));
     match &leadership {
         None => _ = work.await,
         Some(leadership) => tokio::select! {
@@ -186,76 +186,20 @@ fn signals() -> io::Result<watch::Receiver<bool>> {
 }
 
 /// Runs all controllers for a namespace, or for all.
-async fn run_controllers(
-    context: &Shared,
-    scope: Option<&str>,
-    cli: &Cli,
-    stopped: &watch::Receiver<bool>,
-) {
-    // Before any status or mirror is written: see `Context::has_backup_kinds`. The controllers of these kinds report a failure.
-    let _ = backups::look_for_kinds(context, scope).await;
-    let _ = cluster_restore::look_for_kind(context, scope).await;
-    let (pools, providing) = node_pool::run(context, scope, until(stopped.clone()));
-    let (restores, restoring) = cluster_restore::run(context, scope, pools.clone(), stopped);
-    let (renew, outdated) = mpsc::channel(OUTDATED_TABLES);
-    let (tables, declaring) =
-        table::run(context, scope, (pools.clone(), restores), outdated, until(stopped.clone()));
-    context.metrics.count(pools.clone(), |pool| pool.status.as_ref().map(|it| &it.conditions));
-    context.metrics.count(tables.clone(), |table| table.status.as_ref().map(|it| &it.conditions));
-    let scalers =
-        scaling::keep(Arc::clone(context), &cli.scaling, pools.clone(), tables.clone(), renew);
-    let scaling = async {
-        tokio::select! {
-            () = scalers => {}
-            () = until(stopped.clone()) => {}
-        }
-    };
-    let backing_up = backups::run(context, scope, (pools.clone(), tables.clone()), stopped);
-    let linking = regions::run(context, scope, (pools.clone(), tables.clone()), stopped);
-    let granting = access_keys::run(context, scope, pools.clone(), stopped);
-    let triggering = crate::triggers::run(context, scope, pools.clone(), stopped);
-    let migrating = crate::migrations::run(context, scope, pools.clone(), stopped);
-    let showing = async {
-        if cli.mirror_tables {
-            tokio::select! {
-                () = mirrors::keep(Arc::clone(context), pools, tables) => {}
-                () = until(stopped.clone()) => {}
-            }
-        }
-    };
-    tokio::join!(
-        providing, declaring, scaling, backing_up, restoring, linking, granting, triggering,
-        migrating, showing
-    );
-}
-
-/// Ends when the process is to stop.
-pub(crate) async fn until(mut stopped: watch::Receiver<bool>) {
-    // If the sender is gone, the process ends anyway.
-    let _ = stopped.wait_for(|stopped| *stopped).await;
-}
-
-/// Waits until the API server knows the kinds, and the operator may list them.
-async fn kinds_are_there(context: &Context, scope: Option<&str>) {
-    let one = ListParams::default().limit(1);
-    let (client, mut is_logged) = (&context.client, false);
-    loop {
-        let (tables, pools): (Api<Table>, Api<NodePool>) = match scope {
-            Some(name) => {
-                (Api::namespaced(client.clone(), name), Api::namespaced(client.clone(), name))
-            }
-            None => (Api::all(client.clone()), Api::all(client.clone())),
+async fn run_controllers(scope: &Arc<Scope>, cli: &Cli) {
+    macro_rules! all {
+        ($($kind:ident in $module:ident),*) => {
+            join_all([$(driver::run::<kinds::$kind>(scope).boxed_local()),*])
         };
-        let seen =
-            async { tables.list(&one).await.map(|_| ()).and(pools.list(&one).await.map(|_| ())) };
-        let Err(error) = seen.await else { return };
-        if !is_logged {
-            let error = crate::error::Error::from(error);
-            tracing::warn!(%error, "waiting for the kinds Table and NodePool of stator.dev: install their definitions");
-            is_logged = true;
-        }
-        tokio::time::sleep(INTERVAL).await;
     }
+    let controllers = kinds::with_all!(all);
+    tokio::join!(controllers, scope.unless_stopped(scaling::keep(scope, &cli.scaling)));
+}
+
+/// Waits for the kinds without which the operator can do nothing.
+async fn until_served(scope: &Scope) {
+    scope.until_served::<Table>().await;
+    scope.until_served::<NodePool>().await;
 }
 
 fn router(context: Shared, is_ready: Arc<AtomicBool>) -> Router {
@@ -320,17 +264,21 @@ fn pool_defaults(path: Option<&Path>) -> Result<NodePoolSpec, StartError> {
             template: None,
         });
     };
-    read_spec(path, "a NodePool")
+    read_spec::<NodePool>(path, "a NodePool")
 }
 
-fn read_spec<T: DeserializeOwned>(path: &Path, kind: &'static str) -> Result<T, StartError> {
+fn read_spec<K>(path: &Path, kind: &'static str) -> Result<K::Spec, StartError>
+where
+    K: CustomResourceExt + HasSpec<Spec: DeserializeOwned>,
+{
     let read = std::fs::read_to_string(path);
     let text = read.map_err(|source| StartError::Read { path: path.to_owned(), source })?;
-    serde_saphyr::from_str(&text).map_err(|error| StartError::Defaults {
-        path: path.to_owned(),
-        kind,
-        why: error.to_string(),
-    })
+    let wrong = |why| StartError::Defaults { path: path.to_owned(), kind, why };
+    let fields = serde_saphyr::from_str(&text).map_err(|error| wrong(error.to_string()))?;
+    if let Some(field) = kinds::unknown_field::<K>(&fields) {
+        return Err(wrong(format!("it has no field {field}")));
+    }
+    serde_saphyr::from_str(&text).map_err(|error| wrong(error.to_string()))
 }
 
 fn write_logs(format: LogFormat) {
@@ -354,6 +302,23 @@ fn end_on_panic() {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_mistyped_field_of_the_default_pool_is_refused() {
+        let read = |more: &str| {
+            let file = tempfile::NamedTempFile::new().unwrap();
+            std::fs::write(&file, format!("{{replicas: 3, storage: {{size: 1Gi}}, {more}}}"))
+                .unwrap();
+            pool_defaults(Some(file.path())).map_err(|error| error.to_string())
+        };
+        read("nodeSelector: {any: label}, tolerations: [{key: a}]").unwrap();
+        for (more, field) in [
+            ("encrytion: {}", "spec.encrytion"),
+            ("tolerations: [{key: a}, {kye: b}]", "spec.tolerations.kye"),
+        ] {
+            assert!(read(more).unwrap_err().ends_with(&format!("it has no field {field}")));
+        }
+    }
 
     #[test]
     fn metrics_say_that_they_are_of_the_format_of_prometheus() {

@@ -15,14 +15,16 @@ use std::time::Duration;
 use kube::ResourceExt;
 use kube::runtime::reflector::{ObjectRef, Store};
 use tokio::sync::Notify;
-use tokio::sync::mpsc::Sender;
+use tokio::sync::broadcast::Sender;
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 
 use self::history::History;
 use self::source::{Hold, Source};
+use crate::annotations::is_paused;
 use crate::cli::Scaling;
-use crate::context::{Shared, is_paused};
+use crate::context::Shared;
+use crate::driver::Scope;
 use crate::error::Chain;
 use crate::kinds::{NodePool, Table};
 
@@ -69,15 +71,9 @@ impl Scalers {
 }
 
 /// Keeps a task for the pool of each cluster. Never ends.
-pub(crate) async fn keep(
-    context: Shared,
-    settings: &Scaling,
-    pools: Store<NodePool>,
-    objects: Store<Table>,
-    renew: Sender<ObjectRef<Table>>,
-) {
-    // This fails only if a controller ends, and then the process ends, too.
-    let _ = tokio::join!(pools.wait_until_ready(), objects.wait_until_ready());
+pub(crate) async fn keep(scope: &Scope, settings: &Scaling) {
+    scope.until_listed().await;
+    let (context, pools) = (&scope.context, scope.store::<NodePool>());
     let (mut schedule, mut tasks) = (interval(POOL_CHECK), JoinSet::new());
     schedule.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
@@ -92,10 +88,10 @@ pub(crate) async fn keep(
                 && let Some(waker) = context.scalers.add(namespace.clone())
             {
                 let scaler = Scaler {
-                    context: Arc::clone(&context),
+                    context: Arc::clone(context),
                     settings: settings.clone(),
-                    objects: objects.clone(),
-                    renew: renew.clone(),
+                    objects: scope.store(),
+                    renew: scope.outdated_tables.clone(),
                     namespace,
                     source: Source::default(),
                     history: History::default(),

@@ -9,7 +9,8 @@ use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ListParams};
 use kube::{Api, Resource, ResourceExt};
-use stator_operator::kinds::{self, NodePool, Table};
+use serde::de::DeserializeOwned;
+use stator_operator::kinds::{self, NodePool, Table, read_object};
 use stator_operator::names;
 
 pub(crate) use self::flags::Flags;
@@ -29,9 +30,20 @@ impl Namespace {
         Api::namespaced(self.client.clone(), &self.name)
     }
 
+    /// The objects of a kind of stator.dev. One that its type cannot hold does not fail the others.
+    pub(crate) async fn all<K: Resource<DynamicType = ()> + DeserializeOwned>(
+        &self,
+    ) -> Result<Vec<K>> {
+        let found = self.list(&ApiResource::erase::<K>(&()), "").await?.into_iter();
+        Ok(found
+            .map(read_object)
+            .collect::<serde_json::Result<_>>()
+            .map_err(kube::Error::SerdeError)?)
+    }
+
     /// The pool of the database. Any other in the namespace has no cluster.
     pub(crate) async fn pool(&self) -> Result<NodePool> {
-        let pools = self.api::<NodePool>().list(&ListParams::default()).await?;
+        let pools = self.all::<NodePool>().await?;
         let has_cluster =
             |pool: &NodePool| pool.status.as_ref().is_some_and(|it| it.cluster.is_some());
         pools
@@ -51,7 +63,7 @@ impl Namespace {
 
     /// The Table with this name, or else that of the table with this name.
     pub(crate) async fn table(&self, name: &str) -> Result<Table> {
-        let all = self.api::<Table>().list(&ListParams::default()).await?.items;
+        let all = self.all::<Table>().await?;
         let found = all
             .iter()
             .find(|it| it.name_any() == name)

@@ -4,7 +4,7 @@ use stator_admin::api::{self, ArchivedState, Contents, Instants};
 use stator_admin::cluster_restore::{BadChoice, Goal, Plan, PlannedTable};
 use stator_model::UnixMillis;
 
-use crate::backups::{moment, number, time};
+use crate::figures::{moment, number, time};
 use crate::kinds::{
     ClusterRestoreSpec, ClusterRestoreStatus, LostTable, Reason, RestorePhase, RestoredTable,
     StoredBackup, Verdict,

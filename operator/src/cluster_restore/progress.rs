@@ -6,7 +6,7 @@ use stator_admin::api::{self, Owner, RestoreStep};
 use stator_admin_client::cluster_restore::{Progress, State};
 
 use super::plan::planned;
-use crate::backups::number;
+use crate::figures::number;
 use crate::kinds::{
     ClusterRestoreSpec, ClusterRestoreStatus, Reason, RestorePhase, RestoredTable, Verdict,
 };

@@ -1,4 +1,5 @@
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use serde_json::{Value, from_value, json};
 use stator_admin::api::{self, ArchivedState, Contents, RestoreStep};
@@ -6,6 +7,7 @@ use stator_admin_client::cluster_restore::State;
 
 use super::*;
 use crate::kinds::{RestorePhase, Table};
+use crate::table::handover::{Handover, handover};
 
 /// The archive of `busy` ends 100 seconds after that of `quiet`. `nightly` has a backup, and `cache` has nothing.
 fn contents() -> Contents {

@@ -5,14 +5,9 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
     JSONSchemaPropsOrArray, JSONSchemaPropsOrBool, ValidationRule,
 };
 use kube::CustomResourceExt;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::{
-    AccessKey, Backup, BackupSchedule, ClusterRestore, FEWEST_NODES, GlobalTable, Migration,
-    NodePool, ObjectStore, RemoteCluster, Table, Trigger, access_key, backup, backup_schedule,
-    cluster_restore, global_table, migration, node_pool, object_store, reference, remote_cluster,
-    table, trigger,
-};
+use super::{FEWEST_NODES, reference};
 
 /// A rule in the Common Expression Language, over a whole object: `self`, and `oldSelf` when it is changed.
 pub(super) struct Rule {
@@ -67,20 +62,30 @@ pub fn files() -> Vec<(String, String)> {
 }
 
 /// The definitions of all kinds.
-pub fn definitions() -> [CustomResourceDefinition; 11] {
-    [
-        definition(Table::crd(), table::COLUMNS, table::RULES),
-        definition(NodePool::crd(), node_pool::COLUMNS, node_pool::RULES),
-        definition(ObjectStore::crd(), object_store::COLUMNS, object_store::RULES),
-        definition(Backup::crd(), backup::COLUMNS, backup::RULES),
-        definition(BackupSchedule::crd(), backup_schedule::COLUMNS, backup_schedule::RULES),
-        definition(ClusterRestore::crd(), cluster_restore::COLUMNS, cluster_restore::RULES),
-        definition(RemoteCluster::crd(), remote_cluster::COLUMNS, remote_cluster::RULES),
-        definition(GlobalTable::crd(), global_table::COLUMNS, global_table::RULES),
-        definition(AccessKey::crd(), access_key::COLUMNS, access_key::RULES),
-        definition(Trigger::crd(), trigger::COLUMNS, trigger::RULES),
-        definition(Migration::crd(), migration::COLUMNS, migration::RULES),
-    ]
+pub fn definitions() -> Vec<CustomResourceDefinition> {
+    macro_rules! all {
+        ($($kind:ident in $module:ident),*) => {
+            vec![$(definition(super::$kind::crd(), super::$module::COLUMNS, super::$module::RULES)),*]
+        };
+    }
+    super::with_all!(all)
+}
+
+/// The path of a field that the `spec` of a kind does not have. The API server would refuse it, but the kind's type would ignore it.
+pub(crate) fn unknown_field<K: CustomResourceExt>(spec: &Value) -> Option<String> {
+    let schema = K::crd().spec.versions.pop()?.schema?.open_api_v3_schema?;
+    unknown_below("spec", spec, schema.properties?.get("spec")?)
+}
+
+fn unknown_below(path: &str, value: &Value, schema: &JSONSchemaProps) -> Option<String> {
+    if let Some(JSONSchemaPropsOrArray::Schema(item)) = &schema.items {
+        return value.as_array()?.iter().find_map(|it| unknown_below(path, it, item));
+    }
+    let known = schema.properties.as_ref()?;
+    value.as_object()?.iter().find_map(|(name, field)| {
+        let path = format!("{path}.{name}");
+        known.get(name).map_or(Some(path.clone()), |it| unknown_below(&path, field, it))
+    })
 }
 
 fn definition(

@@ -15,7 +15,6 @@ use stator_admin_client::Client;
 
 use super::notes::{self, Notes};
 use super::secrets::text;
-use crate::access_keys;
 use crate::context::Context;
 use crate::error::Error;
 use crate::kinds::NodePool;
@@ -105,7 +104,6 @@ pub(super) async fn allow(
             .await?;
     }
     let known = cluster.access_keys().await?.access_keys;
-    access_keys::revoke_orphans(&known, namespace, cluster, context).await?;
     let old = known
         .into_iter()
         .map(|it| it.id)

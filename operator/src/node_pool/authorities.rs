@@ -75,23 +75,33 @@ impl Authorities {
                 api.get(objects::AUTHORITY).await?
             }
         };
-        let what = || format!("Secret {}", objects::AUTHORITY);
-        Self::read(secret, &identity.id)?.ok_or_else(|| Error::Unreadable { what: what() })
+        Self::read(secret, &identity.id)
     }
 
-    fn read(secret: Secret, cluster: &str) -> Result<Option<Self>, Error> {
+    /// Reads those of a cluster that has some.
+    pub(super) async fn get(
+        namespace: &str,
+        identity: &Identity,
+        context: &Context,
+    ) -> Result<Self, Error> {
+        Self::read(context.api(Some(namespace)).get(objects::AUTHORITY).await?, &identity.id)
+    }
+
+    fn read(secret: Secret, cluster: &str) -> Result<Self, Error> {
         let data = secret.data.clone().unwrap_or_default();
         let read = |certificate, key| {
             let files = text(&data, certificate).zip(text(&data, key));
             files.map(|(certificate, key)| Authority::read(cluster, certificate, &key)).transpose()
         };
-        let Some(current) = read("ca.crt", "ca.key")? else { return Ok(None) };
+        let Some(current) = read("ca.crt", "ca.key")? else {
+            return Err(Error::Unreadable { what: format!("Secret {}", objects::AUTHORITY) });
+        };
         let other = match (read("next.crt", "next.key")?, text(&data, "previous.crt")) {
             (Some(next), _) => Other::Next(next),
             (None, Some(previous)) => Other::Previous(previous),
             (None, None) => Other::None,
         };
-        Ok(Some(Self { current, other, secret }))
+        Ok(Self { current, other, secret })
     }
 
     /// The authority that signs.

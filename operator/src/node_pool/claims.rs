@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::StreamExt;
-use k8s_openapi::api::core::v1::{Namespace, PersistentVolumeClaim};
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::api::{ListParams, Patch, PatchParams};
 use kube::runtime::controller::Action;
 use kube::runtime::{Controller, watcher};
@@ -17,6 +17,7 @@ use stator_admin::api::NodeState;
 
 use super::observed::{Disk, Observed};
 use crate::context::{Context, MANAGER, Shared};
+use crate::driver::{Scope, read};
 use crate::error::Error;
 use crate::identity::Identity;
 use crate::kinds::{NodePool, Table};
@@ -93,35 +94,14 @@ pub(super) async fn cluster(namespace: &str, context: &Context) -> Result<Option
     Ok(claims.iter().find_map(|claim| claim.annotations().get(CLUSTER).cloned()))
 }
 
-/// Whether a namespace is being deleted.
-pub(crate) async fn is_namespace_deleted(
-    namespace: &str,
-    context: &Context,
-) -> Result<bool, Error> {
-    let api: Api<Namespace> = Api::all(context.client.clone());
-    let found = api.get_metadata_opt(namespace).await?;
-    Ok(found.is_none_or(|it| it.metadata.deletion_timestamp.is_some()))
-}
-
-/// Releases deleted claims where there is no pool, until the process stops.
-pub(super) fn run<S>(
-    context: Shared,
-    namespace: Option<&str>,
-    stop: S,
-) -> impl Future<Output = ()> + use<S>
-where
-    S: Future<Output = ()> + Send + Sync + 'static,
-{
-    let client = context.client.clone();
-    let claims: Api<PersistentVolumeClaim> = match namespace {
-        Some(name) => Api::namespaced(client, name),
-        None => Api::all(client),
-    };
+/// Releases deleted claims where there is no pool. Never ends.
+pub(super) async fn run(scope: &Scope) {
     let nodes = watcher::Config::default().labels(&objects::selector_text());
-    Controller::new(claims, nodes)
-        .graceful_shutdown_on(stop)
+    let context = Arc::clone(&scope.context);
+    Controller::new(context.api(scope.namespace()), nodes)
         .run(reconcile, |claim, error, context| context.retry(&*claim, error), context)
         .for_each(async |_| {})
+        .await;
 }
 
 async fn reconcile(claim: Arc<PersistentVolumeClaim>, context: Shared) -> Result<Action, Error> {
@@ -130,10 +110,9 @@ async fn reconcile(claim: Arc<PersistentVolumeClaim>, context: Shared) -> Result
         return Ok(Action::await_change());
     }
     let namespace = claim.namespace().unwrap_or_default();
-    let tables: Api<Table> = Api::namespaced(context.client.clone(), &namespace);
-    let tables = tables.list(&ListParams::default()).await?.items;
+    let tables = read::list::<Table>(&context, &namespace, "").await?;
     let is_protected = |it: &Table| it.spec.table.deletion_protection_enabled == Some(true);
-    let is_needed = if is_namespace_deleted(&namespace, &context).await? {
+    let is_needed = if context.is_namespace_deleted(&namespace).await? {
         tables.iter().any(is_protected)
     } else {
         let pools: Api<NodePool> = Api::namespaced(context.client.clone(), &namespace);

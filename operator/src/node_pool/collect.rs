@@ -10,7 +10,7 @@ use stator_admin_client::Client;
 
 use super::authorities::Authorities;
 use super::observed::{self, Cluster, Disk, Observed};
-use super::{claims, secrets};
+use super::secrets;
 use crate::clusters;
 use crate::context::Context;
 use crate::error::Error;
@@ -36,8 +36,7 @@ pub(super) async fn collect(
     let disks: Api<PersistentVolumeClaim> = Api::namespaced(kubernetes(), namespace);
     let disks: Vec<Disk> = disks.list(&nodes).await?.items.iter().filter_map(Disk::of).collect();
     let is_any_deleted = disks.iter().any(|disk| disk.is_deleted);
-    let namespace_is_deleted =
-        is_any_deleted && claims::is_namespace_deleted(namespace, context).await?;
+    let namespace_is_deleted = is_any_deleted && context.is_namespace_deleted(namespace).await?;
 
     // Nodes that serve know most.
     let mut up: Vec<_> = pods.iter().filter(|pod| pod.trouble.is_none()).collect();

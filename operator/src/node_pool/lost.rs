@@ -12,12 +12,12 @@ use serde_json::json;
 
 use super::claims;
 use super::observed::Observed;
+use crate::annotations::ABANDON;
 use crate::context::Context;
 use crate::error::Error;
 use crate::identity::{self, Identity};
 use crate::kinds::{NodePool, Reason, Verdict};
 use crate::objects;
-use crate::table::ABANDON;
 
 /// A pool with this annotation starts again without data if the cluster with this id is lost as a whole. The new cluster has another id, so
 /// the annotation holds for one loss. If some disks are left, its value names the nodes that are gone: see [`recovery`](super::recovery).

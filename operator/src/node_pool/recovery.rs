@@ -18,7 +18,6 @@ use super::notes::{self, Notes};
 use super::observed::Observed;
 use super::plan::{Plan, PoolAction};
 use crate::context::Context;
-use crate::databases::api;
 use crate::error::Error;
 use crate::kinds::{Reason, Verdict};
 use crate::layout;
@@ -107,7 +106,7 @@ async fn run(
     observed: &Observed,
     context: &Context,
 ) -> Result<Option<Vec<String>>, Error> {
-    let pods = api::<Pod>(context, Some(frame.namespace));
+    let pods = context.api::<Pod>(Some(frame.namespace));
     let others: Vec<_> =
         observed.pods.iter().filter(|pod| runs.iter().all(|it| it.pod != pod.name)).collect();
     for pod in others.iter().filter(|pod| is_run(&pod.name) && !pod.is_deleted) {

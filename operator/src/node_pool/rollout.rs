@@ -17,9 +17,10 @@ use tokio::time::Instant;
 
 use super::notes::{self, Notes};
 use super::observed::Observed;
+use crate::annotations::is_paused;
 use crate::cli::Cli;
-use crate::context::{Context, is_paused};
-use crate::databases::api;
+use crate::context::Context;
+use crate::driver::read;
 use crate::error::Error;
 use crate::identity::{self, Identity};
 use crate::kinds::{NodePool, Phase, Reason, Verdict};
@@ -163,14 +164,18 @@ async fn upgrading(context: &Context) -> Result<Option<String>, Error> {
     let scopes = listed.iter().map(|it| Some(it.as_str())).chain(listed.is_empty().then_some(None));
     let identities = ListParams::default().fields(&format!("metadata.name={}", identity::NAME));
     for scope in scopes.collect::<Vec<_>>() {
-        for found in api::<ConfigMap>(context, scope).list(&identities).await? {
+        let all = match context.api::<ConfigMap>(scope).list(&identities).await {
+            // A namespace that is deleted takes the operator's rights in it along.
+            Err(kube::Error::Api(status)) if status.is_forbidden() && scope.is_some() => continue,
+            all => all?,
+        };
+        for found in all {
             let is_upgrading = Notes::of(&found).get(notes::UPGRADING).is_some();
             let identity = found.data.as_ref().and_then(Identity::read).filter(|_| is_upgrading);
-            let (Some(identity), namespace) = (identity, found.namespace()) else { continue };
-            let pool =
-                api::<NodePool>(context, namespace.as_deref()).get_opt(&identity.pool).await?;
+            let Some((identity, namespace)) = identity.zip(found.namespace()) else { continue };
+            let pool = read::get::<NodePool>(context, &namespace, &identity.pool).await?;
             if pool.is_some_and(|it| !is_paused(&it) && it.metadata.deletion_timestamp.is_none()) {
-                return Ok(namespace);
+                return Ok(Some(namespace));
             }
         }
     }
@@ -185,9 +190,9 @@ async fn found_in_objects(
 ) -> Result<Defaults, Error> {
     let wanted = Defaults::wanted(context);
     let Some(name) = observed.sets.first().map(|set| &set.name) else { return Ok(wanted) };
-    let set = api::<StatefulSet>(context, Some(namespace)).get_opt(name).await?;
+    let set = context.api::<StatefulSet>(Some(namespace)).get_opt(name).await?;
     let image = set.and_then(|it| it.spec.template.spec?.containers.into_iter().next()?.image);
-    let config = api::<ConfigMap>(context, Some(namespace)).get_opt(name).await?;
+    let config = context.api::<ConfigMap>(Some(namespace)).get_opt(name).await?;
     let config = config.and_then(|it| it.data?.remove("node.yaml")).unwrap_or_default();
     let region = config.lines().find_map(|line| line.strip_prefix("region: "));
     Ok(Defaults {

@@ -2,6 +2,8 @@
 
 use std::cmp::Ordering;
 
+use stator_admin::api::{Owner, Table};
+
 use super::observed::Observed;
 use crate::identity::Identity;
 use crate::kinds::{NodePoolStatus, Reason, Verdict};
@@ -23,6 +25,16 @@ pub(super) fn no_cluster(other: Option<String>) -> Verdict {
             ),
         ),
     }
+}
+
+/// How the list of tables that belong to no object begins.
+pub(super) const RETAINED: &str = "; tables without an object: ";
+
+/// What the message of a pool that is Ready ends with.
+pub(super) fn retained(tables: &[Table]) -> String {
+    let retained = tables.iter().filter(|it| it.owner == Owner::Retained);
+    let names: Vec<&str> = retained.map(|it| &*it.name).collect();
+    if names.is_empty() { String::new() } else { format!("{RETAINED}{}", names.join(", ")) }
 }
 
 /// Takes over what there is of the cluster. What is not known now stays as it was.

@@ -4,107 +4,77 @@
 //! from time to time, and reconciles it if they report something else than its conditions. That sends no request to the API server.
 
 use std::fmt::Debug;
-use std::time::Duration;
+use std::sync::Arc;
 
 use futures_util::stream::select;
 use futures_util::{Stream, StreamExt, stream};
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Secret};
 use kube::core::PartialObjectMeta;
-use kube::runtime::reflector::{ObjectRef, Store};
+use kube::runtime::reflector::ObjectRef;
 use kube::runtime::watcher::Event;
 use kube::runtime::{WatchStreamExt, watcher};
-use kube::{Api, Client, Resource, ResourceExt};
-use serde::de::DeserializeOwned;
-use tokio::time::{Interval, MissedTickBehavior, interval};
+use kube::{Resource, ResourceExt};
 
 use super::observed::Cluster;
-use super::plan;
-use crate::context::Shared;
+use super::{plan, status};
+use crate::annotations::is_paused;
+use crate::driver::{OUTSIDE_PACE, Object, Scope, every};
 use crate::key_secrets::DISK_KEY;
 use crate::kinds::{NodePool, Reason, Table};
 use crate::objects;
 
-/// How often nodes are asked.
-const INTERVAL: Duration = Duration::from_secs(10);
-
 /// Pools whose nodes report something new.
-pub(super) fn from_nodes(
-    context: Shared,
-    pools: Store<NodePool>,
-) -> impl Stream<Item = ObjectRef<NodePool>> {
-    let mut schedule = interval(INTERVAL);
-    schedule.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let look = async |(mut schedule, context, pools): (Interval, Shared, Store<NodePool>)| {
-        schedule.tick().await;
-        let mut found = Vec::new();
-        for pool in pools.state() {
-            let cluster = context.clusters.get(&pool.namespace().unwrap_or_default());
-            // If no node answers, the pods show it.
-            let Some(cluster) = cluster else { continue };
-            let Ok(cluster) = Cluster::of(&cluster.client).await else { continue };
-            if is_outdated(&pool, &cluster) {
-                found.push(ObjectRef::from_obj(&*pool));
-            }
-        }
-        Some((stream::iter(found), (schedule, context, pools)))
-    };
-    stream::unfold((schedule, context, pools), look).flatten()
+pub(super) fn from_nodes(scope: Arc<Scope>) -> impl Stream<Item = ObjectRef<NodePool>> {
+    let pools = scope.store::<NodePool>();
+    every(OUTSIDE_PACE).flat_map(move |()| stream::iter(pools.state())).filter_map(move |pool| {
+        let scope = Arc::clone(&scope);
+        async move { is_outdated(&pool, &scope).await?.then(|| ObjectRef::from_obj(&*pool)) }
+    })
 }
 
 /// Pools that may lack something because it was deleted: the claim of a disk, a Secret, or the object of a table.
 pub(super) fn from_deletions(
-    client: &Client,
-    namespace: Option<&str>,
-    pools: Store<NodePool>,
+    scope: &Arc<Scope>,
 ) -> impl Stream<Item = ObjectRef<NodePool>> + use<> {
-    let nodes = objects::selector_text();
-    let ours = "app.kubernetes.io/managed-by=stator-operator".to_owned();
-    let claims = deleted::<PersistentVolumeClaim>(client, namespace, &nodes);
-    let secrets = deleted::<Secret>(client, namespace, &ours);
-    let tables = deleted::<Table>(client, namespace, "");
-    let keys = deleted::<Secret>(client, namespace, DISK_KEY);
-    let found = select(select(claims, keys), select(secrets, tables));
-    found.flat_map(move |namespace| {
-        let all = pools.state().into_iter();
-        let there = all.filter(|pool| pool.namespace() == namespace);
-        stream::iter(there.map(|pool| ObjectRef::from_obj(&*pool)).collect::<Vec<_>>())
-    })
+    let claims = deleted::<PersistentVolumeClaim>(scope, &objects::selector_text());
+    let secrets = deleted::<Secret>(scope, "app.kubernetes.io/managed-by=stator-operator");
+    let tables = deleted::<Table>(scope, "");
+    let keys = deleted::<Secret>(scope, DISK_KEY);
+    let scope = Arc::clone(scope);
+    select(select(claims, keys), select(secrets, tables))
+        .flat_map(move |namespace| stream::iter(scope.all::<NodePool>(&namespace)))
+        .map(|pool| ObjectRef::from_obj(&*pool))
 }
 
 /// The namespaces in which an object of this kind is deleted.
-fn deleted<K>(
-    client: &Client,
-    namespace: Option<&str>,
-    labels: &str,
-) -> impl Stream<Item = Option<String>> + use<K>
+fn deleted<K>(scope: &Scope, labels: &str) -> impl Stream<Item = String> + use<K>
 where
-    K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
-        + Clone
-        + Debug
-        + DeserializeOwned
-        + Send
-        + 'static,
+    K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + Debug + Send + 'static,
 {
-    let api: Api<PartialObjectMeta<K>> = match namespace {
-        Some(name) => Api::namespaced(client.clone(), name),
-        None => Api::all(client.clone()),
-    };
+    let api = scope.context.api::<PartialObjectMeta<K>>(scope.namespace());
     let events = watcher(api, watcher::Config::default().labels(labels)).default_backoff();
     events.filter_map(async |event| match event.ok()? {
-        Event::Delete(object) => Some(object.namespace()),
-        Event::Apply(object) if object.metadata.deletion_timestamp.is_some() => {
-            Some(object.namespace())
-        }
+        Event::Delete(object) => object.namespace(),
+        Event::Apply(object) if object.metadata.deletion_timestamp.is_some() => object.namespace(),
         Event::Apply(_) | Event::Init | Event::InitApply(_) | Event::InitDone => None,
     })
 }
 
-/// Whether the conditions of a pool at rest differ from what its nodes report.
-fn is_outdated(pool: &NodePool, cluster: &Cluster) -> bool {
-    let conditions = pool.status.iter().flat_map(|status| &status.conditions);
-    let reason = conditions.filter(|it| it.type_ == "Ready").map(|it| it.reason.as_str()).next();
-    let found = plan::trouble(cluster).map_or(Reason::NodesReady, |verdict| verdict.reason);
-    [Reason::NodesReady, Reason::DisksFull].iter().any(|it| reason == Some(it.name()))
-        && reason != Some(found.name())
+/// Whether the conditions of a pool at rest differ from what its nodes report. `None` if these do not answer: the pods show that.
+async fn is_outdated(pool: &NodePool, scope: &Scope) -> Option<bool> {
+    let Some(cluster) = scope.context.clusters.get(&pool.home()) else {
+        // Nothing else would look for its nodes again.
+        return Some(is_paused(pool));
+    };
+    let ready = pool.conditions().iter().find(|it| it.type_ == "Ready")?;
+    if ![Reason::NodesReady, Reason::DisksFull].iter().any(|it| ready.reason == it.name()) {
+        return Some(false);
+    }
+    if let Some(trouble) = plan::trouble(&Cluster::of(&cluster.client).await.ok()?) {
+        return Some(ready.reason != trouble.reason.name());
+    }
+    let shown = ready.message.find(status::RETAINED).and_then(|at| ready.message.get(at..));
+    let retained = status::retained(&cluster.tables().await.ok()?);
+    Some(ready.reason != Reason::NodesReady.name() || shown.unwrap_or_default() != retained)
 }

@@ -15,10 +15,10 @@ use super::sample::{Metric, units_key};
 use super::source::Hold;
 use super::status::Activity;
 use super::{Scaler, units};
-use crate::context::is_paused;
+use crate::annotations::is_paused;
 use crate::error::Error;
 use crate::kinds::{NodePool, ScaledTable, Table, Throughput};
-use crate::{mirrors, table};
+use crate::table::{self, mirrors};
 
 impl Scaler {
     /// A table that fails does not keep the others from being scaled. Returns the last failure.
@@ -100,7 +100,7 @@ impl Scaler {
         };
         if before.partitions.is_some_and(|it| usize::try_from(it.count) != Ok(table.partitions)) {
             // No object shows a split. If the queue is full, the next sample finds it again.
-            let _ = self.renew.try_send(ObjectRef::from_obj(object));
+            let _ = self.renew.send(ObjectRef::from_obj(object));
         }
         let has_series = !self
             .history

@@ -1,13 +1,11 @@
 //! What to do about a table: a pure function of its object and of the table that the nodes have.
 
 use kube::ResourceExt;
-use stator_admin::api::{self, DeclareTable, Owner, Reason as Refusal, TableStatus};
-use stator_admin_client::Error as RequestError;
+use stator_admin::api::{self, DeclareTable, Owner, TableStatus};
 
-use super::{ADOPT, owner, restore, status};
-use crate::error::Error;
+use super::{mirrors, owner, restore, status};
+use crate::annotations::ADOPT;
 use crate::kinds::{Reason, Table, Verdict};
-use crate::mirrors;
 
 /// See the module.
 #[derive(Debug, PartialEq)]
@@ -112,36 +110,4 @@ pub(super) fn progress(object: &Table, there: &api::Table) -> Verdict {
         );
     }
     Verdict::ready(Reason::TableActive, text)
-}
-
-/// What a failed request to the nodes means for an object.
-pub(crate) fn failed(error: RequestError) -> Result<Verdict, Error> {
-    match error {
-        RequestError::Refused(failure) => {
-            let (reason, message) = (failure.reason, failure.message);
-            Ok(if reason == Refusal::UnderWay {
-                Verdict::reconciling(Reason::TableBusy, message)
-            } else if matches!(reason, Refusal::Unavailable | Refusal::Unknown) {
-                Verdict::reconciling(Reason::WaitingForNodes, message)
-            } else if reason == Refusal::StoreUnavailable {
-                Verdict::reconciling(Reason::WaitingForObjectStore, message)
-            } else if reason == Refusal::ArchiveFound {
-                let text = format!(
-                    "{message}; or bring all tables back at one instant by a ClusterRestore"
-                );
-                Verdict::stalled(Reason::ArchiveFound, text)
-            } else if reason == Refusal::Unrestorable {
-                Verdict::stalled(Reason::Unrestorable, message)
-            } else {
-                Verdict::stalled(Reason::Refused, message)
-            })
-        }
-        // The text does not name the node that was tried last: it would change each time.
-        RequestError::NoNode
-        | RequestError::Unreachable { .. }
-        | RequestError::Untrusted { .. } => {
-            Ok(Verdict::reconciling(Reason::WaitingForNodes, "no node answers: see the NodePool"))
-        }
-        RequestError::Unexpected { .. } => Err(error.into()),
-    }
 }

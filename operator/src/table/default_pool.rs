@@ -6,7 +6,7 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::api::PostParams;
 use kube::{Api, ResourceExt};
 
-use super::Reconciler;
+use crate::driver::{Object, Scope};
 use crate::error::Error;
 use crate::identity::{self, Identity};
 use crate::kinds::{NodePool, NodePoolSpec, Reason, Table, Verdict};
@@ -17,42 +17,33 @@ const NAME: &str = "default";
 /// How long a table waits for a pool that is applied together with it. Encryption and zones cannot be added to a pool later.
 const GRACE: SignedDuration = SignedDuration::from_secs(5);
 
-impl Reconciler {
-    /// Returns what tables of this namespace wait for.
-    pub(super) async fn without_cluster(
-        &self,
-        table: &Table,
-        namespace: &str,
-    ) -> Result<Verdict, Error> {
-        let pools = self.pools.state();
-        let pool = pools.iter().find(|pool| pool.namespace().as_deref() == Some(namespace));
-        if let Some(pool) = pool {
-            return Ok(waits_for(pool));
-        }
-        let client = || self.context.client.clone();
-        let age =
-            table.creation_timestamp().map_or(GRACE, |it| Timestamp::now().duration_since(it.0));
-        let defaults = match spec_for(self.context.pool_defaults.as_ref(), age) {
-            Ok(defaults) => defaults,
-            Err(verdict) => return Ok(verdict),
-        };
-        let identities: Api<ConfigMap> = Api::namespaced(client(), namespace);
-        let identity = identities.get_opt(identity::NAME).await?.and_then(|it| it.data);
-        let identity = identity.as_ref().and_then(Identity::read);
-        if let Some(verdict) = identity.and_then(|identity| needs_another(&identity, defaults)) {
-            return Ok(verdict);
-        }
-        let mut pool = NodePool::new(NAME, defaults.clone());
-        pool.metadata = ObjectMeta { namespace: Some(namespace.to_owned()), ..pool.metadata };
-        let api: Api<NodePool> = Api::namespaced(client(), namespace);
-        match api.create(&PostParams::default(), &pool).await {
-            // Another table of the namespace was faster.
-            Err(kube::Error::Api(status)) if status.is_already_exists() => {}
-            made => _ = made?,
-        }
-        let text = format!("this namespace had no NodePool, so {NAME} was created");
-        Ok(Verdict::reconciling(Reason::NodePoolCreated, text))
+/// Returns what tables of this namespace wait for.
+pub(super) async fn without_cluster(table: &Table, scope: &Scope) -> Result<Verdict, Error> {
+    let (namespace, context) = (&table.home(), &scope.context);
+    if let Some(pool) = scope.all(namespace).first() {
+        return Ok(waits_for(pool));
     }
+    let age = table.creation_timestamp().map_or(GRACE, |it| Timestamp::now().duration_since(it.0));
+    let defaults = match spec_for(context.pool_defaults.as_ref(), age) {
+        Ok(defaults) => defaults,
+        Err(verdict) => return Ok(verdict),
+    };
+    let identities: Api<ConfigMap> = context.api(Some(namespace));
+    let identity = identities.get_opt(identity::NAME).await?.and_then(|it| it.data);
+    let identity = identity.as_ref().and_then(Identity::read);
+    if let Some(verdict) = identity.and_then(|identity| needs_another(&identity, defaults)) {
+        return Ok(verdict);
+    }
+    let mut pool = NodePool::new(NAME, defaults.clone());
+    pool.metadata = ObjectMeta { namespace: Some(namespace.to_owned()), ..pool.metadata };
+    let api: Api<NodePool> = context.api(Some(namespace));
+    match api.create(&PostParams::default(), &pool).await {
+        // Another table of the namespace was faster.
+        Err(kube::Error::Api(status)) if status.is_already_exists() => {}
+        made => _ = made?,
+    }
+    let text = format!("this namespace had no NodePool, so {NAME} was created");
+    Ok(Verdict::reconciling(Reason::NodePoolCreated, text))
 }
 
 /// The pool that is created for a table of this age, or why none is.
@@ -74,8 +65,7 @@ fn spec_for(
 
 /// Repeats what the pool reports, so that a user need not look there.
 fn waits_for(pool: &NodePool) -> Verdict {
-    let conditions = pool.status.iter().flat_map(|status| &status.conditions);
-    let ready = conditions.into_iter().find(|it| it.type_ == "Ready");
+    let ready = pool.conditions().iter().find(|it| it.type_ == "Ready");
     let why = ready.map(|it| format!(": {}", it.message)).unwrap_or_default();
     let text = format!("waits for NodePool {}{why}", pool.name_any());
     Verdict::reconciling(Reason::WaitingForNodes, text)

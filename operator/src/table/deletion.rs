@@ -1,94 +1,109 @@
 //! The deletion of a `Table` object: first the nodes release its table, or delete it.
 //!
-//! That never takes for ever: after [`PATIENCE`], without a pool, or with the annotation [`ABANDON`] the object goes all the same. Only the
+//! That never takes for ever: after five minutes, without a pool, or with the annotation [`ABANDON`] the object goes all the same. Only the
 //! backup of `BackupThenDelete` is waited for as long as it takes, unless the namespace is deleted: its nodes stop at once.
 
-use std::time::Duration;
-
-use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt;
 use kube::api::PostParams;
-use kube::runtime::controller::Action;
-use kube::runtime::events::EventType;
-use kube::{Api, Resource, ResourceExt};
-use stator_admin::api::{Fate, Owner, Reason as Refusal, ReleaseTable};
-use stator_admin_client::Error as RequestError;
+use stator_admin::api::{self, Fate, Owner, Reason as Refusal, ReleaseTable};
+use stator_admin_client::{Client, Error as RequestError};
 
-use super::{ABANDON, Reconciler, owner, status};
-use crate::backups::{FINAL, generated_name};
+use super::owner;
+use crate::annotations::ABANDON;
+use crate::backup::{FINAL, generated_name};
 use crate::clusters::Cluster;
+use crate::context::Context;
+use crate::driver::sweep::{Owned, Sweep};
+use crate::driver::{Object, Scope, read};
 use crate::error::Error;
 use crate::kinds::{
     Backup, BackupPhase, BackupSettings, BackupSpec, DeletionPolicy, Reason, Reference, Table,
     Verdict,
 };
-use crate::node_pool::is_namespace_deleted;
 
-/// How long an object that is deleted waits for the nodes.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(300);
-
-impl Reconciler {
-    /// Has the nodes release the table. An error keeps the object.
-    pub(super) async fn release(&self, table: &Table, namespace: &str) -> Result<Action, Error> {
-        let done = Ok(Action::await_change());
-        if table.annotations().contains_key(ABANDON) {
-            return done;
-        }
-        if table.spec.table.deletion_protection_enabled == Some(true) {
-            let text =
-                "it is to be deleted, and protected: set deletionProtectionEnabled to false first";
-            let verdict = Verdict::stalled(Reason::DeletionProtected, text);
-            self.report(table, &verdict, status::last_known(table)).await?;
-            return Err(Error::Stays);
-        }
-        let Ok(definition) = table.spec.table.validate(&table.name_any()) else { return done };
-        let failure = match self.context.clusters.get(namespace) {
-            Some(cluster) => match self.release_at(table, &definition.name, &cluster).await {
-                Ok(()) => return done,
+/// Has the nodes release the table. Returns why the object stays, if it does.
+pub(super) async fn release(table: &Table, scope: &Scope) -> Result<Option<Verdict>, Error> {
+    if table.annotations().contains_key(ABANDON) {
+        return Ok(None);
+    }
+    if table.spec.table.deletion_protection_enabled == Some(true) {
+        let text =
+            "it is to be deleted, and protected: set deletionProtectionEnabled to false first";
+        return Ok(Some(Verdict::stalled(Reason::DeletionProtected, text)));
+    }
+    let Ok(definition) = table.spec.table.validate(&table.name_any()) else { return Ok(None) };
+    let failure = match scope.context.clusters.get(&table.home()) {
+        Some(cluster) => {
+            match release_at(table, &definition.name, &cluster, &scope.context).await {
                 Err(Error::Cluster(error)) => error.to_string(),
-                Err(error) => return Err(error),
-            },
-            None => "no node of the cluster answers".to_owned(),
-        };
-        if self.has_pool(namespace) && waited(table) < PATIENCE {
-            return Err(Error::Stays);
+                done => return done,
+            }
         }
-        let note = format!("the object is deleted, but the nodes do not know that: {failure}");
-        self.context.record_event(table, EventType::Warning, Reason::Abandoned.name(), &note).await;
-        done
+        None => "no node of the cluster answers".to_owned(),
+    };
+    scope.abandon(table, &failure).await.map(|()| None)
+}
+
+async fn release_at(
+    table: &Table,
+    name: &str,
+    cluster: &Cluster,
+    context: &Context,
+) -> Result<Option<Verdict>, Error> {
+    let fate = match table.spec.deletion_policy.unwrap_or_default() {
+        DeletionPolicy::Retain => Fate::Retain,
+        DeletionPolicy::Delete => Fate::Delete,
+        DeletionPolicy::BackupThenDelete => match back_up(table, name, cluster, context).await? {
+            Ok(fate) => fate,
+            Err(verdict) => return Ok(Some(verdict)),
+        },
+    };
+    match cluster.client.release_table(name, &ReleaseTable { object: owner(table), fate }).await {
+        Err(RequestError::Refused(failure)) if failure.reason == Refusal::NotFound => Ok(None),
+        done => Ok(done.map(|()| None)?),
+    }
+}
+
+/// Has the last backup of a table be made. Returns what may become of the table, or why that is not known yet.
+async fn back_up(
+    table: &Table,
+    name: &str,
+    cluster: &Cluster,
+    context: &Context,
+) -> Result<Result<Fate, Verdict>, Error> {
+    let (namespace, there) = (table.home(), cluster.table(name).await?);
+    // Nothing of the object's own is there to be backed up. The nodes delete a table that is half restored.
+    if !there.is_some_and(|it| it.owner == Owner::Object(owner(table)) && it.restore.is_none())
+        || context.is_namespace_deleted(&namespace).await?
+    {
+        return Ok(Ok(Fate::Retain));
+    }
+    let wanted = final_backup(table);
+    let backup = match read::get(context, &namespace, &wanted.name_any()).await? {
+        Some(backup) => backup,
+        None => context.api(Some(&namespace)).create(&PostParams::default(), &wanted).await?,
+    };
+    Ok(waits_for(&backup).map_or(Ok(Fate::Delete), Err))
+}
+
+/// Such a table serves on, and belongs to no object.
+impl Sweep for Table {
+    const REASON: &'static str = "TableRetained";
+    const FATE: &'static str = "continues to serve";
+
+    async fn owned(cluster: &Cluster, _: &str) -> Result<Vec<Owned>, RequestError> {
+        let owned = |table: &api::Table| match &table.owner {
+            Owner::Object(object) => {
+                Some(Owned { name: table.name.clone(), object: object.clone() })
+            }
+            Owner::Retained | Owner::Api => None,
+        };
+        Ok(cluster.tables().await?.iter().filter_map(owned).collect())
     }
 
-    async fn release_at(&self, table: &Table, name: &str, cluster: &Cluster) -> Result<(), Error> {
-        let fate = match table.spec.deletion_policy.unwrap_or_default() {
-            DeletionPolicy::Retain => Fate::Retain,
-            DeletionPolicy::Delete => Fate::Delete,
-            DeletionPolicy::BackupThenDelete => self.back_up(table, name, cluster).await?,
-        };
-        let release = ReleaseTable { object: owner(table), fate };
-        match cluster.client.release_table(name, &release).await {
-            Err(RequestError::Refused(failure)) if failure.reason == Refusal::NotFound => Ok(()),
-            done => Ok(done?),
-        }
-    }
-
-    /// Has the last backup of a table be made. Returns what may become of the table, or [`Error::Stays`] until that is known.
-    async fn back_up(&self, table: &Table, name: &str, cluster: &Cluster) -> Result<Fate, Error> {
-        let namespace = table.namespace().unwrap_or_default();
-        let there = cluster.table(name).await?;
-        // Nothing of the object's own is there to be backed up. The nodes delete a table that is half restored.
-        if !there.is_some_and(|it| it.owner == Owner::Object(owner(table)) && it.restore.is_none())
-            || is_namespace_deleted(&namespace, &self.context).await?
-        {
-            return Ok(Fate::Retain);
-        }
-        let api: Api<Backup> = Api::namespaced(self.context.client.clone(), &namespace);
-        let wanted = final_backup(table);
-        let backup = match api.get_opt(&wanted.name_any()).await? {
-            Some(backup) => backup,
-            None => api.create(&PostParams::default(), &wanted).await?,
-        };
-        let Some(verdict) = waits_for(&backup) else { return Ok(Fate::Delete) };
-        self.report(table, &verdict, status::last_known(table)).await?;
-        Err(Error::Stays)
+    async fn forget(orphan: &Owned, nodes: &Client) -> Result<(), RequestError> {
+        let release = ReleaseTable { object: orphan.object.clone(), fate: Fate::Retain };
+        nodes.release_table(&orphan.name, &release).await
     }
 }
 
@@ -120,12 +135,4 @@ pub(super) fn waits_for(backup: &Backup) -> Option<Verdict> {
             Some(Verdict::stalled(Reason::BackupFailed, text))
         }
     }
-}
-
-/// How long ago the object was deleted.
-pub(crate) fn waited(object: &impl Resource) -> Duration {
-    let since = object.meta().deletion_timestamp.as_ref();
-    since.map_or(Duration::ZERO, |since| {
-        Duration::try_from(Timestamp::now().duration_since(since.0)).unwrap_or_default()
-    })
 }

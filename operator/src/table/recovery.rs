@@ -4,7 +4,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use stator_admin::api::{self, Behind, Recovery};
 
-use crate::backups::time;
+use crate::figures::time;
 use crate::kinds::{BACKUPS_HEALTHY, GapStatus, RecoveryStatus, TableObjectStatus, condition};
 
 /// How old `latestRestorableDateTime` may be. Each change of it is a write to the API server.
@@ -63,7 +63,7 @@ fn health(recovery: &Recovery, window: &RecoveryStatus) -> (bool, &'static str, 
 }
 
 /// The condition BackupsHealthy of a status.
-pub(super) fn healthy(status: &TableObjectStatus) -> Option<&Condition> {
+fn healthy(status: &TableObjectStatus) -> Option<&Condition> {
     status.conditions.iter().find(|it| it.type_ == BACKUPS_HEALTHY)
 }
 

@@ -4,7 +4,7 @@ use kube::ResourceExt;
 use stator_admin::api::{self, Owner, RestoreSource, RestoredState, Restoring, TableStatus};
 
 use super::owner;
-use crate::backups::{number, time};
+use crate::figures::{number, time};
 use crate::kinds::{Reason, RestoreStatus, Table, TableObjectStatus, Verdict};
 
 /// The latest second of a table that serves is at most so long before its copy is created.

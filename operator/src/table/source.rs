@@ -1,40 +1,38 @@
 //! `restoreFrom` of a `Table`, as the nodes get it.
 
-use kube::{Api, ResourceExt};
 use stator_admin::api::{self, RestoreSource, RestoredState};
 
-use super::{Reconciler, restore};
+use super::restore;
+use crate::context::Context;
+use crate::driver::{Object, read};
 use crate::error::Error;
 use crate::kinds::{Backup, BackupPhase, PointInTime, Reason, RestoreFrom, Table, Verdict};
 
-impl Reconciler {
-    /// The verdict if an object would take over a table in place of the restore that it asks for.
-    pub(super) async fn not_restored(
-        &self,
-        object: &Table,
-        there: Option<&api::Table>,
-    ) -> Result<Option<Verdict>, Error> {
-        let there = there.filter(|it| restore::is_takeover(object, it));
-        let Some((from, there)) = object.spec.restore_from.as_ref().zip(there) else {
-            return Ok(None);
-        };
-        let source = self.source(from, &object.namespace().unwrap_or_default()).await?;
-        Ok(restore::mismatch(source.ok().as_ref(), there))
-    }
+/// The verdict if an object would take over a table in place of the restore that it asks for.
+pub(super) async fn not_restored(
+    object: &Table,
+    there: Option<&api::Table>,
+    context: &Context,
+) -> Result<Option<Verdict>, Error> {
+    let there = there.filter(|it| restore::is_takeover(object, it));
+    let Some((from, there)) = object.spec.restore_from.as_ref().zip(there) else {
+        return Ok(None);
+    };
+    let source = find(from, &object.home(), context).await?;
+    Ok(restore::mismatch(source.ok().as_ref(), there))
+}
 
-    /// The source that an object names, or why there is none now.
-    pub(super) async fn source(
-        &self,
-        from: &RestoreFrom,
-        namespace: &str,
-    ) -> Result<Result<RestoreSource, Verdict>, Error> {
-        let backups: Api<Backup> = Api::namespaced(self.context.client.clone(), namespace);
-        let backup = match &from.backup_ref {
-            Some(named) => backups.get_opt(&named.name).await?,
-            None => None,
-        };
-        Ok(source(from, backup.as_ref()))
-    }
+/// The source that an object names, or why there is none now.
+pub(super) async fn find(
+    from: &RestoreFrom,
+    namespace: &str,
+    context: &Context,
+) -> Result<Result<RestoreSource, Verdict>, Error> {
+    let backup = match &from.backup_ref {
+        Some(named) => read::get(context, namespace, &named.name).await?,
+        None => None,
+    };
+    Ok(source(from, backup.as_ref()))
 }
 
 /// `backup` is the object that `backupRef` names, if it exists.
@@ -57,7 +55,7 @@ fn source(from: &RestoreFrom, backup: Option<&Backup>) -> Result<RestoreSource, 
 
 fn at_second(at: &PointInTime) -> Result<RestoreSource, Verdict> {
     let read = |text: &String| {
-        let moment = crate::backups::moment(text);
+        let moment = crate::figures::moment(text);
         let text =
             "spec.restoreFrom: restoreDateTime is a time after 1970, such as 2026-11-20T10:00:00Z";
         moment.map(RestoredState::At).ok_or_else(|| Verdict::stalled(Reason::InvalidSpec, text))

@@ -2,7 +2,7 @@
 
 use stator_admin::api;
 
-use crate::backups::number;
+use crate::figures::number;
 use crate::kinds::{IndexStatus, Partitions, Reason, Table, TableObjectStatus};
 
 /// Whether the nodes have accepted the object as it is now.
@@ -20,12 +20,6 @@ fn was_accepted(status: &TableObjectStatus) -> bool {
     let reasons = [Reason::TableActive, Reason::TableChanging, Reason::PartitionsWithoutLeader];
     let reasons = reasons.map(Reason::name);
     status.conditions.iter().any(|condition| reasons.contains(&&*condition.reason))
-}
-
-/// What is reported of a table unless the nodes confirm it now.
-pub(super) fn last_known(object: &Table) -> TableObjectStatus {
-    let status = object.status.clone().unwrap_or_default().without_scaling();
-    TableObjectStatus { accepted_generation: None, ..status }
 }
 
 /// Takes over what the nodes say of the table that this object has.

@@ -3,7 +3,8 @@ use stator_admin::api;
 
 use super::decide::{Decision, decide, progress};
 use super::deletion::waits_for;
-use super::{ADOPT, backup_stores, restore, status};
+use super::{backup_stores, restore, status};
+use crate::annotations::ADOPT;
 use crate::kinds::{Reason, Table};
 
 /// An object of the generation 2.
@@ -77,7 +78,7 @@ fn the_status_of_an_older_operator_means_what_it_meant() {
 #[test]
 fn the_status_says_that_the_object_is_accepted_only_while_the_nodes_confirm_it() {
     let accepted = object(json!({"acceptedGeneration": 2, "tableArn": "old", "itemCount": 7}));
-    let mut status = status::last_known(&accepted);
+    let mut status = crate::driver::Kind::last_known(&accepted);
     assert_eq!((status.accepted_generation, status.item_count), (None, Some(7)));
     status::describe(&own(), &accepted, &mut status);
     assert_eq!((status.accepted_generation, status.item_count), (Some(2), Some(7)));
@@ -119,7 +120,7 @@ fn a_restored_table_is_declared_again_once_it_has_its_items() {
     });
     there.restore = serde_json::from_value(restore).expect("a restore");
     let mut object = object(json!({"acceptedGeneration": 2}));
-    let mut status = status::last_known(&object);
+    let mut status = crate::driver::Kind::last_known(&object);
     status::describe(&there, &object, &mut status);
     object.status = Some(status);
     assert_eq!(decide(&object, "orders", Some(&there)), Decision::Describe(&there));
@@ -213,7 +214,7 @@ fn a_table_that_exists_satisfies_only_the_source_that_it_came_from() {
 fn a_table_of_an_earlier_object_of_the_same_name_is_a_takeover() {
     let is_takeover = |status, there: api::Table| {
         let mut object = object(status);
-        object.metadata.creation_timestamp = Some(crate::backups::time(1_000));
+        object.metadata.creation_timestamp = Some(crate::figures::time(1_000));
         restore::is_takeover(&object, &there)
     };
     assert!(is_takeover(json!({}), own()));
@@ -224,7 +225,7 @@ fn a_table_of_an_earlier_object_of_the_same_name_is_a_takeover() {
 
 #[test]
 fn a_restore_that_was_never_seen_under_way_is_reported_once_with_its_items() {
-    let mut status = status::last_known(&object(json!({})));
+    let mut status = crate::driver::Kind::last_known(&object(json!({})));
     status.restore_summary = restore::summary(&restored(Some("7")), None);
     let text = "restored from the table old of the cluster c1 as it was at 1970-01-01T00:00:05Z (backup 7); it has 120 items";
     assert_eq!(restore::completion(None, &status).as_deref(), Some(text));

@@ -3,7 +3,7 @@
 use clap::Args;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
-use kube::api::{ListParams, PostParams};
+use kube::api::PostParams;
 use stator_operator::kinds::{Backup, BackupSettings, BackupSpec, ObjectStore, Reference};
 
 use crate::error::{Error, Result};
@@ -49,12 +49,9 @@ pub(crate) async fn run(global: &Global, options: Options) -> Result {
         return Ok(());
     }
     // The operator would wait for it.
-    let (store, stores) = (
-        backup.spec.settings.store(),
-        namespace.api::<ObjectStore>().list(&ListParams::default()).await?,
-    );
+    let (store, stores) = (backup.spec.settings.store(), namespace.all::<ObjectStore>().await?);
     if stores.iter().all(|it| it.name_any() != store) {
-        return Err(not_found("ObjectStore", store, &stores.items));
+        return Err(not_found("ObjectStore", store, &stores));
     }
     let api = namespace.api::<Backup>();
     // An old backup of this name must not pass for a new one.

@@ -3,7 +3,7 @@
 use clap::Args;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
-use kube::api::{ListParams, PostParams};
+use kube::api::PostParams;
 use stator_admin::TableSpec;
 use stator_operator::kinds::{Backup, PointInTime, Reference, RestoreFrom, Table, TableObjectSpec};
 use stator_operator::names::object_name;
@@ -71,7 +71,7 @@ pub(crate) async fn run(global: &Global, options: Options) -> Result {
 
 /// The Table that was backed up may be gone. The nodes then know how it was.
 async fn spec_in_backup(namespace: &Namespace, name: &str) -> Result<TableSpec> {
-    let all = namespace.api::<Backup>().list(&ListParams::default()).await?.items;
+    let all = namespace.all::<Backup>().await?;
     let backup = all
         .iter()
         .find(|it| it.name_any() == name)

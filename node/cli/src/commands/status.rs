@@ -6,7 +6,6 @@ use std::process::ExitCode;
 
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use kube::api::ListParams;
 use serde::Serialize;
 use stator_admin::api::{Counts, NodeState};
 use stator_commands::{show, tasks};
@@ -114,9 +113,9 @@ impl Status {
     }
 
     async fn add_tables(&mut self, namespace: &Namespace) -> Result {
-        let mut backups = namespace.api::<Backup>().list(&ListParams::default()).await?.items;
+        let mut backups = namespace.all::<Backup>().await?;
         backups.retain(|backup| State::of(backup) == State::Ready);
-        for table in namespace.api::<Table>().list(&ListParams::default()).await? {
+        for table in namespace.all::<Table>().await? {
             let (name, status) = (table.name_any(), table.status.clone().unwrap_or_default());
             let own = backups.iter().filter(|backup| backup.spec.table_ref.name == name);
             let last_backup =
