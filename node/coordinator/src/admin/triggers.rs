@@ -85,9 +85,17 @@ fn declare(
             "the name of a trigger has 1 to {NAME_CHARS} of a-z, 0-9, '.' and '-'"
         )));
     }
-    let (spec, secrets) = (&declared.spec, stator_trigger::secrets_of(declared));
+    let (spec, known) = (&declared.spec, catalog.trigger(name).map(|(_, it)| &**it));
+    let mut secrets = stator_trigger::secrets_of(declared);
+    // An object pauses its trigger even if a Secret is gone. It cannot resume it without.
+    if let Some(known) = known.filter(|it| it.object.is_some() && spec.enabled == Some(false)) {
+        for (secret, entries) in &known.secrets.0 {
+            if spec.secret_names().any(|it| it == secret) {
+                secrets.entry(secret.clone()).or_insert_with(|| entries.clone());
+            }
+        }
+    }
     Settings::of(spec, &secrets, &here.service().region).map_err(bad)?;
-    let known = catalog.trigger(name).map(|(_, it)| &**it);
     known.filter(|_| declared.object.is_none()).map(check_not_owned).transpose()?;
     let replayed = known.map(spec_of).transpose()?.and_then(|it| it.replay_from);
     let replay = spec.replay_from.as_deref().filter(|time| Some(*time) != replayed.as_deref());
