@@ -372,6 +372,18 @@ groups:
         Its target has not got them. Diverted ones are at its destination for failures, discarded ones can be replayed for 24 hours.
         The logs say why: kubectl logs --namespace {{ $labels.namespace }} --selector app.kubernetes.io/component=node
       runbook_url: docs/guides/triggers.md#when-calls-fail
+  - alert: StatorOperatorMissesObjects
+    expr: >-
+      sum by (kind) (increase(stator_operator_watch_failures_total[5m])) > 0
+      or sum by (kind) (stator_operator_objects{reason="NotObserved"}) > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: The operator cannot watch the kind {{ $labels.kind }}, or gives such objects no status
+      description: >-
+        Changes and deletions of these objects have no effect. The operator's log names the namespace and the cause, such as a missing
+        right: kubectl get pods --all-namespaces --selector app.kubernetes.io/name=stator,app.kubernetes.io/component=operator
+      runbook_url: docs/operations/monitoring.md#alerts
   - alert: StatorOperatorAbsent
     expr: absent(stator_operator_works == 1)
     for: 10m

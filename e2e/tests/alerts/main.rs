@@ -3,6 +3,7 @@
 
 mod prometheus;
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -100,6 +101,32 @@ async fn a_database_that_is_suspended_or_deleted_is_not_down_while_its_operator_
         *page.lock().unwrap() = operator(0, None);
         prometheus.until_firing(DATABASE_DOWN).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_operator_that_misses_objects_and_a_table_that_differs_are_named() {
+    let failures = Arc::new(AtomicU64::new(0));
+    let metrics = get(async move || {
+        let count = failures.fetch_add(1, Ordering::Relaxed);
+        format!(
+            "stator_operator_watch_failures_total{{kind=\"Trigger\"}} {count}\n\
+             stator_operator_watch_failures_total{{kind=\"Table\"}} 3\n\
+             stator_operator_objects{{kind=\"Backup\",reason=\"NotObserved\"}} 1\n\
+             stator_archive_differs{{table=\"orders\",range=\"0-f\"}} 1\n"
+        )
+    });
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    tokio::spawn(axum::serve(listener, Router::new().route("/metrics", metrics)).into_future());
+    let cluster = start().await;
+    let prometheus = Prometheus::start(&cluster, Some(address)).await;
+    let both = async || {
+        Some(prometheus.firing("StatorOperatorMissesObjects").await).filter(|it| it.len() == 2)
+    };
+    let summaries = eventually("alerts for two kinds", LIMIT, both).await.concat();
+    assert!(summaries.contains("kind Trigger") && summaries.contains("kind Backup"), "{summaries}");
+    let differs = prometheus.until_firing("StatorArchiveDiffers").await.concat();
+    assert!(differs.contains("Table orders") && differs.ends_with("0-f"), "{differs}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
