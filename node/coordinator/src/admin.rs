@@ -251,7 +251,11 @@ async fn follow_object(
                 Err(failure) => return Answer::Refused(failure),
             }
         }
-        (TableOrder::Declare(_) | TableOrder::Release(_), command) => command,
+        (TableOrder::Declare(_), command) => match first_items::admit_adoption(here, name).await {
+            Ok(()) => command,
+            Err(failure) => return Answer::Refused(failure),
+        },
+        (TableOrder::Release(_), command) => command,
     };
     let (table, object) = (name.to_owned(), order.object().to_owned());
     here.note(Observation::TableFollows { table, object });

@@ -53,7 +53,7 @@ pub use self::probe::probe;
 pub(crate) use self::promises::{promised_tables, promises};
 pub use self::proofs::{Proved, prove_now};
 pub use self::question::answer;
-pub use self::source::{Source, Unrestorable, Wanted, find, lost};
+pub use self::source::{Source, Unrestorable, Wanted, find, lost, lost_by};
 pub(crate) use self::source::{by_id, check_clear, described, own_unclear, recorded};
 pub use self::state::Archives;
 pub use self::status::{Behind, Freshness, Window, window};

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use aws_sdk_dynamodb::types::AttributeValue;
 use serde_json::{Value, json};
+use stator_e2e::client::{KeyAttribute, create_table};
 use stator_e2e::cluster::{CLUSTER, Cluster};
 use stator_e2e::wait::eventually;
 
@@ -205,4 +206,30 @@ async fn a_table_of_a_lost_cluster_comes_back_as_it_was_last_or_not_at_all() {
     );
     cluster.admin(0, &put(&format!("--recover-from {}", OTHERS[1]))).await;
     assert_eq!(items(&cluster, "orders", declared).await, 3);
+}
+
+#[tokio::test]
+async fn an_object_adopts_no_table_that_clients_made_in_the_place_of_a_lost_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let put = format!("object-store put default file://{}", folder.path().display());
+    let lost = Cluster::start_as(OTHERS[0], 1, "").await;
+    lost.admin(0, &put).await;
+    items(&lost, "orders", with_recovery()).await;
+    write_and_back_up(&lost, "first").await;
+    drop(lost);
+
+    let cluster = Cluster::start_as(CLUSTER, 1, "").await;
+    cluster.admin(0, &put).await;
+    for name in ["orders", "drafts"] {
+        create_table(&cluster.retrying_client(), name, KeyAttribute::new("id", 'S'), None).await;
+    }
+    let adopting = json!({"adopt": true, "spec": {}});
+    assert_eq!(items(&cluster, "drafts", adopting.clone()).await, 0);
+    let error = declare(&cluster, "orders", adopting.clone()).await;
+    assert!(
+        error["reason"] == "ArchiveFound" && error["message"].to_string().contains(OTHERS[0]),
+        "{error}"
+    );
+    cluster.admin(0, &format!("{put} --recover-from None")).await;
+    assert_eq!(items(&cluster, "orders", adopting).await, 0);
 }

@@ -7,13 +7,13 @@ use stator_admin::api::{DeclareTable, Failure, Reason, RestoreSource, RestoredSt
 use stator_archive::Error;
 use stator_catalog::NewTable;
 use stator_model::definition::Key;
-use stator_model::{DEFAULT_STORE, UnixMillis};
+use stator_model::{DEFAULT_STORE, TableDescription, TableOwner, UnixMillis};
 
 use super::backups;
 use super::stores::{cluster, in_time};
 use super::table::admit_policy;
 use crate::Environment;
-use crate::archive::{Source, Unrestorable, Wanted, find, lost};
+use crate::archive::{Source, Unrestorable, Wanted, find, lost, lost_by};
 
 /// The table that is made in place of the `empty` one.
 ///
@@ -42,6 +42,26 @@ pub(super) async fn new_table(
         return Err(unrestorable(message));
     }
     Ok(source.new_table(name, definition, owner, here.secret()))
+}
+
+/// Refuses that an object takes over a table that clients have made in the place of a lost one. It would be Ready without those items.
+pub(super) async fn admit_adoption(here: &impl Environment, name: &str) -> Result<(), Failure> {
+    let is_anew = |it: &TableDescription| {
+        it.owner == TableOwner::Api
+            && it.restored.is_none()
+            && it.loading.is_none()
+            && it.replication.is_none()
+    };
+    if !here.view(|picture| picture.catalog.table_by_name(name).is_some_and(|it| is_anew(it))) {
+        return Ok(());
+    }
+    let clusters = in_time(here, async { lost_by(here, name).await.map_err(failure) }).await?;
+    let Some(cluster) = clusters.first() else { return Ok(()) };
+    let message = format!(
+        "clients created the table {name:?}, and the archive has one of that name from another cluster ({cluster}): to get that back, \
+         delete the new one by DeleteTable; to keep the new one, set recoverFrom of the object store \"default\" to None"
+    );
+    Err(Failure::new(Reason::ArchiveFound, message))
 }
 
 async fn last_backup(

@@ -75,7 +75,8 @@ pub(super) async fn command(
     match (order.step, table) {
         (_, Some(table)) if table.hash_secret != was.hash_secret || table.id == was.id => {
             let message = format!(
-                "there is a table {name:?} that was not restored from there: delete it, and keep applications from creating it again"
+                "there is a table {name:?} that was not restored from there: delete it (its Table object needs deletionPolicy: Delete), and keep \
+                 applications from creating it again"
             );
             Err(Failure::new(Reason::Conflict, message))
         }

@@ -454,6 +454,23 @@ async fn last_seen(store: &Store, cluster: ClusterId, name: &str) -> Result<Unix
     Ok(last.map_or(table.created, |last| last.millis().max(table.created)))
 }
 
+/// The other clusters that have left a table of this name in the default store, unless its owner wants nothing of them.
+///
+/// # Errors
+/// While the store cannot be asked.
+pub async fn lost_by(here: &impl Environment, name: &str) -> Result<Vec<ClusterId>, Unrestorable> {
+    let store = match store(here, DEFAULT_STORE) {
+        Err(StoreError::Unknown(_)) => return Ok(Vec::new()),
+        store => store?,
+    };
+    if store.declared.recover_from == RecoverFrom::Nothing {
+        return Ok(Vec::new());
+    }
+    let mut clusters = clusters_with(&store, name).await?;
+    clusters.retain(|cluster| *cluster != store.archive.cluster());
+    Ok(clusters)
+}
+
 /// The clusters of which a store has a table of this name.
 async fn clusters_with(store: &Store, name: &str) -> Result<Vec<ClusterId>, Error> {
     let mut found = Vec::new();
