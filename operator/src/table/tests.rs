@@ -234,3 +234,21 @@ fn a_restore_that_was_never_seen_under_way_is_reported_once_with_its_items() {
     status.restore_summary = restore::summary(&grown, status.restore_summary.take());
     assert_eq!(restore::completion(Some(&before), &status), None);
 }
+
+#[test]
+fn a_new_database_waits_for_the_stores_that_can_come() {
+    let store = |name: &str, reason: &str, paused: &str| {
+        let condition = json!({"type": "Ready", "status": "False", "reason": reason, "message": "", "lastTransitionTime": "2030-01-01T00:00:00Z"});
+        let metadata = json!({"name": name, "annotations": {"stator.dev/paused": paused}});
+        let store = json!({"metadata": metadata, "spec": {"uri": "s3://a"}, "status": {"conditions": [condition]}});
+        std::sync::Arc::new(serde_json::from_value(store).unwrap())
+    };
+    let (waiting, other) =
+        (store("default", "WaitingForSecret", "false"), store("far", "StoreFailing", "false"));
+    let both = [waiting, other];
+    assert_eq!(backup_stores::of_namespace(&both, false), ["default", "far"]);
+    assert_eq!(backup_stores::of_namespace(&both, true), [""; 0]);
+    assert_eq!(backup_stores::of_namespace(&both[1..], false), [""; 0]);
+    assert_eq!(backup_stores::of_namespace(&[], true), ["default"]);
+    assert_eq!(backup_stores::of_namespace(&[store("default", "Paused", "true")], false), [""; 0]);
+}
