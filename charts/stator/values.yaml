@@ -1,4 +1,4 @@
-# All values, with their defaults. `values.schema.json` refuses others.
+# All values, with their defaults. `values.schema.json` refuses others, but for `global` and `enabled`, which a parent chart may set.
 
 # A Kubernetes cluster has the kinds, the roles to view and edit them, and deletion protection only once. Set this to false for each further
 # release that watches other namespaces.
@@ -11,19 +11,25 @@ operator:
   # One replica works, the others take over if it fails. Databases serve without any of them.
   replicas: 2
   # If the tag is empty, it is the appVersion of the chart, for both images. The chart of a release names the images of that release.
-  image: {repository: localhost/stator/operator, tag: "", pullPolicy: IfNotPresent}
+  # A digest, such as sha256:…, pins the image.
+  image: {repository: localhost/stator/operator, tag: "", digest: "", pullPolicy: IfNotPresent}
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 256Mi}
   # Where its pods may run.
   nodeSelector: {}
   tolerations: []
+  affinity: {}
+  priorityClassName: ""
+  # Of its pods, besides those of the chart.
+  podLabels: {}
+  podAnnotations: {}
   # The level of its logs: error, warn, info, debug or trace; also by module, as in `info,stator_operator=debug`.
   log: info
 
 # The image of the database's nodes. When it changes, pools without an image of their own are upgraded, one at a time.
 node:
-  image: {repository: localhost/stator/node, tag: ""}
+  image: {repository: localhost/stator/node, tag: "", digest: ""}
 
 # The sidecar of pods with the label `stator.dev/sidecar: "true"`. It has the image of nodes. Annotations of a pod override these values.
 sidecar:

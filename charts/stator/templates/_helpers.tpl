@@ -37,5 +37,26 @@ runAsGroup: 65532
 
 {{/* An image's name: (list . .Values.node.image) */}}
 {{- define "stator.image" -}}
-{{ (index . 1).repository }}:{{ (index . 1).tag | default (include "stator.value" (index . 0).Chart.AppVersion) }}
+{{ (index . 1).repository }}:{{ (index . 1).tag | default (include "stator.value" (index . 0).Chart.AppVersion) }}{{ with (index . 1).digest }}@{{ . }}{{ end }}
+{{- end }}
+
+{{/* Fails unless a value has only fields that the spec of a kind has: (list . "defaultPool" "nodepools") */}}
+{{- define "stator.checkSpec" -}}
+{{- $definition := (index . 0).Files.Get (printf "files/crds/%s.yaml" (index . 2)) | fromYaml }}
+{{- $schema := (first $definition.spec.versions).schema.openAPIV3Schema.properties.spec }}
+{{- include "stator.checkFields" (list (index . 1) (get (index . 0).Values (index . 1)) $schema) }}
+{{- end }}
+
+{{- define "stator.checkFields" -}}
+{{- $path := index . 0 }}{{ $value := index . 1 }}{{ $schema := index . 2 }}
+{{- if and (kindIs "map" $value) $schema.properties }}
+{{- range $name, $field := $value }}
+{{- if not (hasKey $schema.properties $name) }}
+{{- fail (printf "%s has no field %s, only %s" $path $name (keys $schema.properties | sortAlpha | join ", ")) }}
+{{- end }}
+{{- include "stator.checkFields" (list (printf "%s.%s" $path $name) $field (get $schema.properties $name)) }}
+{{- end }}
+{{- else if and (kindIs "slice" $value) $schema.items }}
+{{- range $value }}{{ include "stator.checkFields" (list $path . $schema.items) }}{{ end }}
+{{- end }}
 {{- end }}

@@ -28,7 +28,8 @@ spec:
   policyName: table-deletion-protection.stator.dev
   validationActions: [Deny]
 ---
-# If a kind is deleted, Kubernetes deletes all its objects, with the NodePools their nodes, and with the Backups their data.
+# If a kind is deleted, Kubernetes deletes all its objects, with the NodePools their nodes, with the Backups their data, and with the
+# AccessKeys the keys of applications.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -42,7 +43,7 @@ spec:
     - apiGroups: [apiextensions.k8s.io]
       apiVersions: [v1]
       resources: [customresourcedefinitions]
-      resourceNames: [tables.stator.dev, nodepools.stator.dev, backups.stator.dev]
+      resourceNames: [tables.stator.dev, nodepools.stator.dev, backups.stator.dev, objectstores.stator.dev, accesskeys.stator.dev, triggers.stator.dev]
       operations: [DELETE]
   validations:
   - expression: '"stator.dev/abandon" in oldObject.metadata.?annotations.orValue({})'

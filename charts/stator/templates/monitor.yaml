@@ -9,6 +9,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "stator.name" . }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "stator.labels" . | nindent 4 }}
 spec:
   selector: {{- include "stator.selector" . | nindent 4 }}
@@ -19,6 +20,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "stator.name" . }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "stator.monitorLabels" . | nindent 4 }}
 spec:
   selector:
@@ -32,6 +34,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ include "stator.name" . | trimSuffix "-operator" }}-nodes
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "stator.monitorLabels" . | nindent 4 }}
 spec:
   namespaceSelector: {{- include "stator.monitoredNamespaces" . | nindent 4 }}
@@ -49,6 +52,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ include "stator.name" . | trimSuffix "-operator" }}-sidecars
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "stator.monitorLabels" . | nindent 4 }}
 spec:
   namespaceSelector: {{- include "stator.monitoredNamespaces" . | nindent 4 }}
@@ -63,6 +67,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "stator.name" . }}
+  namespace: {{ .Release.Namespace }}
   labels: {{- include "stator.monitorLabels" . | nindent 4 }}
 {{- /* A published chart knows its repository. */}}
 {{- $manual := ternary (printf "%s/blob/v%s/" .Chart.Home .Chart.AppVersion) "" (not (empty .Chart.Home)) }}
@@ -74,6 +79,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "stator.name" . | trimSuffix "-operator" }}-dashboard
+  namespace: {{ .Release.Namespace }}
   labels:
     {{- include "stator.monitorLabels" . | nindent 4 }}
     grafana_dashboard: "1"

@@ -5,6 +5,8 @@
 {{- range $name, $value := $prometheus }}
 {{- if and $value (not $prometheus.url) }}{{ fail (printf "prometheus.%s needs prometheus.url" $name) }}{{ end }}
 {{- end }}
+{{- include "stator.checkSpec" (list . "defaultPool" "nodepools") }}
+{{- include "stator.checkSpec" (list . "defaultObjectStore" "objectstores") }}
 {{- $pool := deepCopy .Values.defaultPool }}
 {{- with .Values.imagePullSecrets }}
 {{- $secrets := list }}
@@ -48,8 +50,11 @@ spec:
     matchLabels: {{- include "stator.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "stator.labels" . | nindent 8 }}
+      labels: {{- merge (include "stator.labels" . | fromYaml) (.Values.operator.podLabels | default dict) | toYaml | nindent 8 }}
       annotations:
+        {{- with .Values.operator.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
         # The operator reads the file only at its start.
         stator.dev/default-pool: {{ $pool | toJson | sha256sum | trunc 16 | quote }}
         {{- with .Values.defaultObjectStore }}
@@ -63,7 +68,7 @@ spec:
       - name: {{ . }}
       {{- end }}
       {{- end }}
-      {{- range $field := list "nodeSelector" "tolerations" }}
+      {{- range $field := list "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
       {{- with get $.Values.operator $field }}
       {{ $field }}: {{ toJson . }}
       {{- end }}
