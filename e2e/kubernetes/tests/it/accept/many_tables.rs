@@ -40,6 +40,7 @@ async fn two_hundred_tables_are_ready_and_cost_nothing() {
         app.has_missed_nothing().await;
 
         // An operator reconciles every object when it starts. The first one has something to write: how many items the application wrote.
+        step("the namespaces of earlier tests are gone", others_are_gone(namespace)).await;
         count_requests(namespace).await;
         has_looked(namespace).await;
         let before = requests(namespace).await;
@@ -71,6 +72,16 @@ async fn all_are_ready(namespace: &Namespace) {
     };
     while is_slow().await {
         sleep(Duration::from_secs(1)).await;
+    }
+}
+
+/// The operator works on a namespace for as long as it is being deleted.
+async fn others_are_gone(namespace: &Namespace) {
+    let all: Api<Object> = Api::all(namespace.client.clone());
+    for other in all.list(&ListParams::default()).await.expect("namespaces can be listed") {
+        if other.metadata.deletion_timestamp.is_some() {
+            Namespace { name: other.name_any(), ..namespace.clone() }.delete().await;
+        }
     }
 }
 

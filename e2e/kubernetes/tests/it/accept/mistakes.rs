@@ -42,7 +42,10 @@ async fn a_storage_class_that_does_not_exist_is_named() {
 
         // Its storage cannot be changed, so it is deleted, with the claims of disks that there are not.
         let pools = namespace.ours("NodePool");
-        pools.delete("default", &DeleteParams::default()).await.expect("a pool can be deleted");
+        pools.delete("default", &DeleteParams::foreground()).await.expect("a pool can be deleted");
+        // Until they are gone, its StatefulSets would create the claims again.
+        let is_gone = |pool: Option<&DynamicObject>| pool.is_none();
+        namespace.until(pools, "the pool is gone", "default", is_gone).await;
         let claims: Api<PersistentVolumeClaim> = namespace.api();
         let (how, which) = (DeleteParams::default(), ListParams::default());
         claims.delete_collection(&how, &which).await.expect("claims can be deleted");
