@@ -77,7 +77,7 @@ async fn declare(remote: &RemoteCluster, scope: &Scope) -> Result<Verdict, Error
         Some(Some(problem)) => {
             let text = format!(
                 "{problem}; if that lasts, check the network, and that the RemoteCluster on each side is as status.remoteCluster of \
-                     the NodePool on the other"
+                 the NodePool on the other"
             );
             Verdict::reconciling(Reason::RemoteUnreachable, text)
         }

@@ -6,14 +6,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures_util::future::join;
 use stator_model::{PartitionId, TabletId};
 use stator_replica::{Damage, ReplicaHandle, undecodable};
 use stator_store::{Engine, TableFile};
 
 use crate::base::damage::{self, Damaged};
 use crate::base::task;
-use crate::{Environment, Observation, Task, scrub};
+use crate::{Environment, Observation, Task};
 
 /// Partitions that a message names, at most.
 const NAMED: usize = 5;
@@ -25,12 +24,8 @@ const DECODED_BYTES: usize = 16 << 20;
 /// For each such replica, the key before which all of its items can be decoded. It goes with the replica's mark.
 type Positions = BTreeMap<(PartitionId, TabletId), Vec<u8>>;
 
-/// Looks for damage and makes patches, for ever.
+/// Looks for damage, for ever.
 pub(crate) async fn run(env: &impl Environment) {
-    join(follow(env), scrub::patches::run(env)).await;
-}
-
-async fn follow(env: &impl Environment) {
     let mut positions = Positions::new();
     loop {
         env.sleep(env.settings().intervals.short()).await;

@@ -8,6 +8,7 @@ mod report;
 use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
+use futures_util::future::join;
 use stator_replica::Published;
 
 pub use self::report::{answer, of_cluster, of_node};
@@ -75,7 +76,7 @@ async fn run(env: &impl Environment, task: Task) {
         Task::TableClass => Box::pin(table_class::run(env)).await,
         Task::Vectors => Box::pin(vectors::run(env)).await,
         Task::Spread => Box::pin(spread::run(env)).await,
-        Task::Repair => Box::pin(repair::run(env)).await,
+        Task::Repair => _ = Box::pin(join(repair::run(env), scrub::patches::run(env))).await,
         Task::Scrub => Box::pin(scrub::run(env)).await,
         Task::Balance => Box::pin(balance::run(env)).await,
         Task::Tombstones => Box::pin(regions::sweep::run(env)).await,

@@ -221,7 +221,9 @@ async fn an_object_adopts_no_table_that_clients_made_in_the_place_of_a_lost_one(
     let cluster = Cluster::start_as(CLUSTER, 1, "").await;
     cluster.admin(0, &put).await;
     for name in ["orders", "drafts"] {
-        create_table(&cluster.retrying_client(), name, KeyAttribute::new("id", 'S'), None).await;
+        create_table(&cluster.retrying_client(), name, KeyAttribute::new("id", 'S'), None)
+            .await
+            .unwrap();
     }
     let adopting = json!({"adopt": true, "spec": {}});
     assert_eq!(items(&cluster, "drafts", adopting.clone()).await, 0);
