@@ -51,6 +51,7 @@ pub(crate) use self::moves::{Unmoved, check_move};
 pub(crate) use self::period::period;
 pub use self::probe::probe;
 pub(crate) use self::promises::{promised_tables, promises};
+pub(crate) use self::proofs::differing_items;
 pub use self::proofs::{Proved, prove_now};
 pub use self::question::answer;
 pub use self::source::{Source, Unrestorable, Wanted, find, lost, lost_by};

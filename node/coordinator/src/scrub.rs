@@ -19,7 +19,6 @@ use stator_store::TableFile;
 use self::compare::Outcome;
 pub(crate) use self::question::healthy_replicas;
 pub use self::question::{answer, begin, progress};
-use crate::archive::{self, Proved};
 use crate::base::task::with_table;
 use crate::{Environment, Task};
 
@@ -63,8 +62,14 @@ impl Scope {
     }
 }
 
-/// Scrubs, for ever.
-pub(crate) async fn run(env: &impl Environment) {
+/// In how many items a partition differs from its archive, or why that is not known.
+type Differing = Result<u64, String>;
+
+/// Scrubs, for ever. `prove` compares a partition with its archive.
+pub(crate) async fn run<F: Future<Output = Differing>>(
+    env: &impl Environment,
+    prove: impl Fn(PartitionId) -> F,
+) {
     let hour = || env.wall().0 / HOUR_MILLIS;
     let (mut done, mut undecided) = (hour(), BTreeSet::new());
     loop {
@@ -75,7 +80,7 @@ pub(crate) async fn run(env: &impl Environment) {
             false if done < hour() => Scope::Hour(done + 1),
             false => continue,
         };
-        Task::Scrub.round(env, round(env, scope, &mut undecided)).await;
+        Task::Scrub.round(env, round(env, scope, &mut undecided, &prove)).await;
         if let Scope::Hour(scrubbed) = scope {
             // A clock that jumps makes one week due at most.
             done = scrubbed.max(hour().saturating_sub(HOURS_OF_WEEK));
@@ -84,7 +89,12 @@ pub(crate) async fn run(env: &impl Environment) {
 }
 
 /// `undecided` are the partitions whose replicas differ without a majority. They are compared in every round.
-async fn round(env: &impl Environment, scope: Scope, undecided: &mut BTreeSet<PartitionId>) {
+async fn round<F: Future<Output = Differing>>(
+    env: &impl Environment,
+    scope: Scope,
+    undecided: &mut BTreeSet<PartitionId>,
+    prove: &impl Fn(PartitionId) -> F,
+) {
     let mut files = env.read_apart(|engine| engine.table_files()).await.unwrap_or_default();
     files.retain(|file| scope.has(file.id));
     let partitions: Vec<_> = env.view(|view| {
@@ -108,28 +118,25 @@ async fn round(env: &impl Environment, scope: Scope, undecided: &mut BTreeSet<Pa
             Task::Scrub.retries(env, why.clone());
         }
         // A leader that differs from its followers would differ from the archive, too.
-        let is_proved = scope == Scope::All && matches!(outcome, Outcome::Sound);
-        count(&mut progress, if is_proved { prove(env, partition).await } else { outcome });
+        let outcome = match scope == Scope::All && matches!(outcome, Outcome::Sound) {
+            true => judge_proof(env, partition, prove(partition).await),
+            false => outcome,
+        };
+        count(&mut progress, outcome);
         show(env, scope, &progress);
     }
     show(env, scope, &ScrubProgress { is_running: false, ..progress });
 }
 
-async fn prove(env: &impl Environment, partition: PartitionId) -> Outcome {
+fn judge_proof(env: &impl Environment, partition: PartitionId, differing: Differing) -> Outcome {
     let name = env.view(|view| with_table(&view.catalog, partition));
-    let why = match archive::prove_now(env, partition).await {
-        None | Some(Ok(Proved::Equal(_))) => return Outcome::Sound,
-        Some(Ok(Proved::Differs(items))) => {
-            return Outcome::Undecided(format!(
-                "{name} differs from its archive in {items} of its items: `admin status` has keys"
-            ));
-        }
-        Some(Ok(Proved::Incomparable)) => {
-            "the archive has no base from which its log leads to the present".to_owned()
-        }
-        Some(Err(why)) => why,
-    };
-    Outcome::Unchecked(format!("{name} was not compared with its archive: {why}"))
+    match differing {
+        Ok(0) => Outcome::Sound,
+        Ok(items) => Outcome::Undecided(format!(
+            "{name} differs from its archive in {items} of its items: `admin status` has keys"
+        )),
+        Err(why) => Outcome::Unchecked(format!("{name} was not compared with its archive: {why}")),
+    }
 }
 
 fn count(progress: &mut ScrubProgress, outcome: Outcome) {

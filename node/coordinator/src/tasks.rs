@@ -77,7 +77,9 @@ async fn run(env: &impl Environment, task: Task) {
         Task::Vectors => Box::pin(vectors::run(env)).await,
         Task::Spread => Box::pin(spread::run(env)).await,
         Task::Repair => _ = Box::pin(join(repair::run(env), scrub::patches::run(env))).await,
-        Task::Scrub => Box::pin(scrub::run(env)).await,
+        Task::Scrub => {
+            Box::pin(scrub::run(env, |partition| archive::differing_items(env, partition))).await
+        }
         Task::Balance => Box::pin(balance::run(env)).await,
         Task::Tombstones => Box::pin(regions::sweep::run(env)).await,
     }

@@ -185,6 +185,20 @@ pub async fn prove_now(
     }
 }
 
+/// What a proof that is made now finds; 0 if the table has no proofs.
+pub(crate) async fn differing_items(
+    here: &impl Environment,
+    partition: PartitionId,
+) -> Result<u64, String> {
+    match prove_now(here, partition).await.transpose()? {
+        None | Some(Proved::Equal(_)) => Ok(0),
+        Some(Proved::Differs(items)) => Ok(items),
+        Some(Proved::Incomparable) => {
+            Err("the archive has no base from which its log leads to the present".to_owned())
+        }
+    }
+}
+
 const MOVED: &str = "it has changed its leader, its table or its object store";
 
 /// Makes the proof that a scrub waits for, if one does.
