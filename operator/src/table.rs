@@ -70,7 +70,7 @@ impl Kind for Table {
         for (reason, note) in recovery::warnings(before, now) {
             context.record_event(self, EventType::Warning, reason, &note).await;
         }
-        if let Some(note) = restore::completion(Some(before), now) {
+        if let Some(note) = restore::completion(before, now) {
             context.record_event(self, EventType::Normal, Reason::Restored.name(), &note).await;
         }
         policy_warnings::announce(context, self, &before.conditions, &now.conditions).await;

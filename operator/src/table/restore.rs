@@ -97,11 +97,8 @@ fn origin(summary: &RestoreStatus) -> String {
 }
 
 /// The text of the Event, if this status is the first with a complete restore.
-pub(super) fn completion(
-    before: Option<&TableObjectStatus>,
-    status: &TableObjectStatus,
-) -> Option<String> {
-    let before = before.and_then(|it| it.restore_summary.as_ref());
+pub(super) fn completion(before: &TableObjectStatus, status: &TableObjectStatus) -> Option<String> {
+    let before = before.restore_summary.as_ref();
     let summary = status.restore_summary.as_ref().filter(|it| before != Some(it))?;
     Some(format!(
         "restored from {}; it has {} items",

@@ -228,11 +228,11 @@ fn a_restore_that_was_never_seen_under_way_is_reported_once_with_its_items() {
     let mut status = crate::driver::Kind::last_known(&object(json!({})));
     status.restore_summary = restore::summary(&restored(Some("7")), None);
     let text = "restored from the table old of the cluster c1 as it was at 1970-01-01T00:00:05Z (backup 7); it has 120 items";
-    assert_eq!(restore::completion(None, &status).as_deref(), Some(text));
+    assert_eq!(restore::completion(&Default::default(), &status).as_deref(), Some(text));
     let (before, grown) =
         (status.clone(), api::Table { item_count: Some(121), ..restored(Some("7")) });
     status.restore_summary = restore::summary(&grown, status.restore_summary.take());
-    assert_eq!(restore::completion(Some(&before), &status), None);
+    assert_eq!(restore::completion(&before, &status), None);
 }
 
 #[test]
