@@ -11,7 +11,7 @@ operator:
   # One replica works, the others take over if it fails. Databases serve without any of them.
   replicas: 2
   # If the tag is empty, it is the appVersion of the chart, for both images. The chart of a release names the images of that release.
-  # A digest, such as sha256:…, pins the image.
+  # A digest, such as sha256:…, pins the image: the tag has no effect then, so change the digest with each upgrade.
   image: {repository: localhost/stator/operator, tag: "", digest: "", pullPolicy: IfNotPresent}
   resources:
     requests: {cpu: 50m, memory: 64Mi}
