@@ -43,16 +43,12 @@ impl Range {
         }
     }
 
-    /// The last key in this direction that may be asked for, if it belongs to what is.
+    /// The last key in this direction that may be asked for, if the range is closed there. A prefix is no bound.
     pub fn bound(&self, forward: bool) -> Option<&Value> {
         match self {
             Self::Compare("=", bound) => Some(bound),
             Self::Compare("<=", bound) | Self::Between(_, bound) if forward => Some(bound),
-            Self::Compare(">=", bound) | Self::Between(bound, _) | Self::BeginsWith(bound)
-                if !forward =>
-            {
-                Some(bound)
-            }
+            Self::Compare(">=", bound) | Self::Between(bound, _) if !forward => Some(bound),
             Self::Compare(..) | Self::Between(..) | Self::BeginsWith(_) => None,
         }
     }
