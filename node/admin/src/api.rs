@@ -135,7 +135,12 @@ impl Membership {
     /// How `waits_for` begins while a node without data joins a cluster. Operators know an empty disk by it, those of
     /// earlier releases too, so it stays.
     pub const JOINING: &str = "joining the cluster";
+    /// All of `waits_for` while its configuration fences the node.
+    pub const FENCED: &str = "fenced: it leaves its data directory alone";
 }
+
+/// The feature level from which all nodes know `fenced` in their configuration.
+pub const FENCE_LEVEL: u32 = 15;
 
 /// How many partitions there are.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -85,6 +85,9 @@ pub struct Config {
     /// `host:port` of peer ports to begin with. A name may stand for several nodes.
     #[serde(default)]
     pub seeds: Vec<String>,
+    /// Names of nodes that do not start: they open only the admin port, and no file of their data directory.
+    #[serde(default)]
+    pub fenced: Vec<String>,
     /// Mutual TLS between nodes, and for the admin API. It may be absent only if `listen.peer` and `listen.admin` are on loopback.
     pub tls: Option<Tls>,
     /// TLS for clients. Default: plain HTTP.

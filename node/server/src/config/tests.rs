@@ -83,6 +83,7 @@ fn a_good_document_is_read() {
             peer: Some("node-0.nodes:7000".to_owned()),
         },
         seeds: vec!["nodes.shop.svc:7000".to_owned()],
+        fenced: Vec::new(),
         tls: Some(Tls {
             certificate: "tls.crt".into(),
             key: "tls.key".into(),

@@ -68,6 +68,7 @@ pub(super) fn run(
             },
             advertise: Advertise::default(),
             seeds: seeds.clone(),
+            fenced: Vec::new(),
             tls: None,
             client_tls: None,
             encryption: None,

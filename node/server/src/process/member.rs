@@ -69,6 +69,9 @@ pub(super) fn serve(options: &Serve) -> Result<(), StartError> {
     let protect_metrics = config.tls.as_ref().is_some_and(|tls| tls.protect_metrics);
     let guarded = admin::Options { tls, protect_metrics, ..admin::Options::default() };
     let mut around = Around::new(began, client, admin, guarded)?;
+    if config.fenced.contains(&config.node.name) {
+        return stay_fenced(&around);
+    }
     config.client_tls.iter().try_for_each(|tls| around.secure(tls))?;
     let peer = listen(("listen.peer", config.listen.peer))?;
     let regions = config.listen.regions.map(|address| {
@@ -90,6 +93,18 @@ pub(super) fn serve(options: &Serve) -> Result<(), StartError> {
         (no_manifests, OwnStore::default()),
         greet,
     )
+}
+
+/// Answers probes until a signal comes, so that Kubernetes keeps the pod.
+fn stay_fenced(around: &Around) -> Result<(), StartError> {
+    let mut signal = first_signal(&around.admin).map_err(StartError::Threads)?;
+    let waits_for = Some(Membership::FENCED.to_owned());
+    around.health.waits_for(Membership { waits_for, namesake: None });
+    tracing::warn!("this node is fenced: it starts when `fenced` no longer names it");
+    if let Some(runtime) = around.admin.runtime() {
+        runtime.block_on(signal.wait());
+    }
+    Ok(())
 }
 
 /// Runs these nodes until a signal ends them. `greet` makes what a person sees once all serve.
