@@ -131,6 +131,11 @@ impl Database {
         self.node.endpoint()
     }
 
+    /// `host:port` of its admin API.
+    pub fn admin_address(&self) -> &str {
+        &self.admin
+    }
+
     /// Runs `stator-node admin`, and returns what it prints, also if it fails: null if it succeeds without a word.
     ///
     /// # Panics

@@ -91,6 +91,8 @@ impl FeatureLevel {
     pub const STEADY_TIME: Self = Self(15);
     /// Bases are proved: a list of parts may mark a break, and the catalog notes differences.
     pub const PROOFS: Self = Self(15);
+    /// A trigger keeps its position when its object is deleted.
+    pub const RELEASED_TRIGGERS: Self = Self(15);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(16);
 

@@ -97,12 +97,12 @@ impl AdminCli {
 }
 
 fn row(trigger: &Trigger) -> Vec<String> {
-    let Trigger { name, spec, state, lag_millis, last_error, lost_records, .. } = trigger;
+    let Trigger { name, spec, state, lag_millis, last_error, lost_records, released, .. } = trigger;
     let error = show::or_dash(last_error.as_deref().unwrap_or_default());
     vec![
         name.clone(),
         spec.table_name.clone(),
-        format!("{state:?}"),
+        released.map_or_else(|| format!("{state:?}"), |_| "Released".to_owned()),
         format!("{}s", lag_millis / 1_000),
         lost_records.to_string(),
         error,

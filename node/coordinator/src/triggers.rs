@@ -23,7 +23,7 @@ use stator_trigger::Record;
 pub use self::counts::{Counts, Fate, Shown, of_node};
 pub use self::question::answer;
 pub use self::status::{all, not_found, probed};
-use self::subscriber::Subscriber;
+use self::subscriber::{Entry, Subscriber};
 use crate::base::consumer::Waiter;
 use crate::base::{Backoff, leads};
 use crate::{Environment, Observation, Task, replica};
@@ -148,7 +148,10 @@ impl<E: Environment> Follower<'_, E> {
         let mut backoff = Backoff::between(Duration::from_millis(10), LOOK_EVERY);
         while self.is_wanted() {
             if let Some(Progress { position, parent, .. }) = self.progress() {
-                self.show_lag(position)?;
+                // No object is left whose owner an alert could reach.
+                if !matches!(&self.subscriber.entry, Entry::Declared(it) if it.released.is_some()) {
+                    self.show_lag(position)?;
+                }
                 let may_begin = match parent {
                     _ if !self.subscriber.settings.is_enabled => false,
                     Some(parent) if !planted!(ChildDeliversFirst) => {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::object_store::Hidden;
-use crate::{DescriptionVersion, TableDescription, Timestamp};
+use crate::{DescriptionVersion, TableDescription, Timestamp, UnixMillis};
 
 /// Triggers of a table, at most.
 pub const TRIGGERS: usize = 20;
@@ -36,6 +36,8 @@ pub struct Trigger {
     pub secrets: Hidden<Secrets>,
     /// The object of Kubernetes that owns it, `namespace/name`.
     pub object: Option<String>,
+    /// When that object was deleted. The trigger is paused since, and keeps its position for the next object of its name.
+    pub released: Option<UnixMillis>,
 }
 
 /// Where a reader begins.

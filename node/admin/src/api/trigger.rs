@@ -10,6 +10,8 @@ use super::SecretKey;
 
 /// The feature level from which a cluster has triggers.
 pub const TRIGGERS_LEVEL: u32 = 14;
+/// The feature level of [`TriggerChange::Release`].
+pub const RELEASED_TRIGGERS_LEVEL: u32 = 15;
 
 /// Which changes go where.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -293,6 +295,9 @@ pub enum TriggerChange {
     Enabled(bool),
     /// Begin again with the records from this time on, such as `2027-01-01T09:30:00Z`.
     ReplayFrom(String),
+    /// Its object is deleted: pause it, and keep its position for the next object of its name. It gives way to a trigger that needs its
+    /// name or its place. Needs feature level 15.
+    Release,
 }
 
 /// All triggers, in order of their names. A destination in Kinesis that a client has enabled is named `kinesis:TABLE`.
@@ -314,6 +319,9 @@ pub struct Trigger {
     pub spec: TriggerSpec,
     /// The object of Kubernetes that owns it.
     pub object: Option<String>,
+    /// When it was released, in milliseconds since 1970.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub released: Option<u64>,
     /// What it does.
     pub state: TriggerState,
     /// The age of the oldest record that waits.

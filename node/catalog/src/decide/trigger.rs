@@ -52,6 +52,7 @@ impl Catalog {
         from: Option<&(DescriptionVersion, String)>,
         replays: bool,
     ) -> Result<TableDescription, Refusal> {
+        self.check_level(trigger.released.is_some(), FeatureLevel::RELEASED_TRIGGERS)?;
         let known = self.trigger(&trigger.name);
         if let Some((other, _)) = known.filter(|(other, _)| other.name != table) {
             return Err(TriggerRefusal::OtherTable(other.name.clone()).into());

@@ -8,7 +8,7 @@ use stator_admin::api::trigger::{DeclareTrigger, StartingPosition, TriggerChange
 use stator_admin::api::{Failure, Reason};
 use stator_catalog::{Catalog, Command, TriggerCommand};
 use stator_model::object_store::Hidden;
-use stator_model::trigger::{Start, Trigger};
+use stator_model::trigger::{Start, TRIGGERS, Trigger};
 use stator_model::{DescriptionVersion, Timestamp};
 use stator_trigger::{Settings, parse_time};
 
@@ -26,7 +26,7 @@ const NAME_CHARS: usize = 253;
 pub enum TriggerOrder {
     /// It is to be so.
     Declare(String, Box<DeclareTrigger>),
-    /// It is to be paused, resumed or replayed.
+    /// It is to be paused, resumed, replayed or released.
     Change(String, TriggerChange),
     /// It is to be gone.
     Delete(String),
@@ -54,6 +54,13 @@ pub(super) async fn carry_out(
     if !leads_catalog(here, deadline).await {
         return not_leader(here, None);
     }
+    if let TriggerOrder::Declare(name, declared) = order
+        && let Some(old) = here.view(|view| in_the_way(&view.catalog, name, &declared.spec))
+    {
+        let delete = Command::Trigger(TriggerCommand::Delete(old));
+        // If that has failed, the declaration is refused for it.
+        decide(here, delete, |_| false, deadline).await;
+    }
     let planned = here.view(|view| match order {
         TriggerOrder::Declare(name, declared) => declare(here, &view.catalog, name, declared),
         TriggerOrder::Change(name, asked) => change(here, &view.catalog, name, asked),
@@ -64,6 +71,19 @@ pub(super) async fn carry_out(
         Ok(None) => decided(here),
         Err(failure) => Answer::Refused(failure),
     }
+}
+
+/// A released trigger that has the name of a new one on another table, or the last place on its table.
+fn in_the_way(catalog: &Catalog, name: &str, spec: &TriggerSpec) -> Option<String> {
+    if let Some((table, known)) = catalog.trigger(name) {
+        return (known.released.is_some() && table.name != spec.table_name)
+            .then(|| name.to_owned());
+    }
+    let table =
+        catalog.tables_with_triggers().find(|it| it.is_named() && it.name == spec.table_name);
+    let all = table.map(|it| &it.triggers.declared).filter(|all| all.len() >= TRIGGERS)?;
+    let oldest = all.iter().filter(|it| it.released.is_some()).min_by_key(|it| it.released);
+    oldest.map(|it| it.name.clone())
 }
 
 fn bad(message: impl ToString) -> Failure {
@@ -88,7 +108,8 @@ fn declare(
     let (spec, known) = (&declared.spec, catalog.trigger(name).map(|(_, it)| &**it));
     let mut secrets = stator_trigger::secrets_of(declared);
     // An object pauses its trigger even if a Secret is gone. It cannot resume it without.
-    if let Some(known) = known.filter(|it| it.object.is_some() && spec.enabled == Some(false)) {
+    if let Some(known) = known.filter(|_| declared.object.is_some() && spec.enabled == Some(false))
+    {
         for (secret, entries) in &known.secrets.0 {
             if spec.secret_names().any(|it| it == secret) {
                 secrets.entry(secret.clone()).or_insert_with(|| entries.clone());
@@ -108,8 +129,15 @@ fn declare(
     };
     let (name, object, since) =
         (name.to_owned(), declared.object.clone(), DescriptionVersion::FIRST);
-    let trigger =
-        Trigger { name, since, start, spec: text(spec), secrets: Hidden(secrets), object };
+    let trigger = Trigger {
+        name,
+        since,
+        start,
+        spec: text(spec),
+        secrets: Hidden(secrets),
+        object,
+        released: None,
+    };
     Ok(put(&spec.table_name, trigger, known, replay.is_some()))
 }
 
@@ -124,8 +152,14 @@ fn change(
     match change {
         TriggerChange::Enabled(is_enabled) => {
             check_not_owned(known)?;
+            trigger.released = None;
             trigger.spec =
                 text(&TriggerSpec { enabled: (!is_enabled).then_some(false), ..spec_of(known)? });
+        }
+        TriggerChange::Release => {
+            trigger.spec = text(&TriggerSpec { enabled: Some(false), ..spec_of(known)? });
+            trigger.released = known.released.or_else(|| Some(here.wall()));
+            trigger.object = None;
         }
         TriggerChange::ReplayFrom(time) => {
             trigger.start = start_at(here, time).map_err(|why| bad(format!("{time:?} {why}")))?
@@ -143,6 +177,7 @@ fn put(
 ) -> Option<TriggerCommand> {
     let is_same = known.is_some_and(|it| {
         (&it.spec, &it.secrets, &it.object) == (&trigger.spec, &trigger.secrets, &trigger.object)
+            && it.released == trigger.released
     });
     let from = known.map(|it| (it.since, it.spec.clone()));
     (replays || !is_same).then(|| TriggerCommand::Put {

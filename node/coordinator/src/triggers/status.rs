@@ -128,6 +128,12 @@ fn describe(
         name: table.trigger_name(since),
         spec,
         object,
+        released: table
+            .triggers
+            .declared
+            .iter()
+            .find(|it| it.since == since)
+            .and_then(|it| Some(it.released?.0)),
         state,
         lag_millis,
         last_error,

@@ -33,6 +33,7 @@ fn put(
         spec,
         secrets,
         object: None,
+        released: None,
     });
     cluster.run(&Command::Trigger(TriggerCommand::Put {
         table: table.to_owned(),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use stator_model::object_store::Hidden;
 use stator_model::trigger::{self, KinesisDestination, KinesisState, Precision, Start, Triggers};
-use stator_model::{DescriptionVersion, Timestamp};
+use stator_model::{DescriptionVersion, Timestamp, UnixMillis};
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct All {
@@ -30,6 +30,9 @@ struct Trigger {
     secrets: BTreeMap<String, Secret>,
     #[prost(string, optional, tag = "6")]
     object: Option<String>,
+    /// Milliseconds since 1970.
+    #[prost(uint64, optional, tag = "7")]
+    released: Option<u64>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -55,10 +58,20 @@ struct Destination {
 /// `None` if there is nothing to store.
 pub(super) fn message(triggers: &Triggers) -> Option<All> {
     let declared = |it: &Arc<trigger::Trigger>| {
-        let trigger::Trigger { name, since, start, spec, secrets, object } = (**it).clone();
+        let trigger::Trigger { name, since, start, spec, secrets, object, released } =
+            (**it).clone();
         let after = if let Start::After(at) = start { Some(at.bits()) } else { None };
         let secrets = secrets.0.into_iter().map(|(name, entries)| (name, Secret { entries }));
-        Trigger { name, since: since.get(), after, spec, secrets: secrets.collect(), object }
+        let released = released.map(|it| it.0);
+        Trigger {
+            name,
+            since: since.get(),
+            after,
+            spec,
+            secrets: secrets.collect(),
+            object,
+            released,
+        }
     };
     let kinesis = |it: &KinesisDestination| Destination {
         stream: it.stream.clone(),
@@ -79,13 +92,14 @@ pub(super) fn message(triggers: &Triggers) -> Option<All> {
 impl All {
     /// `None` if it makes no sense.
     pub(super) fn triggers(self) -> Option<Triggers> {
-        let declared = |Trigger { name, since, after, spec, secrets, object }| {
+        let declared = |Trigger { name, since, after, spec, secrets, object, released }| {
             let start =
                 after.map_or(Start::Latest, |bits| Start::After(Timestamp::from_bits(bits)));
             let secrets =
                 Hidden(secrets.into_iter().map(|(name, it)| (name, it.entries)).collect());
             let since = DescriptionVersion::new(since);
-            Arc::new(trigger::Trigger { name, since, start, spec, secrets, object })
+            let released = released.map(UnixMillis);
+            Arc::new(trigger::Trigger { name, since, start, spec, secrets, object, released })
         };
         let kinesis = |Destination { stream, precision, since, problem }| {
             let precision = match precision {
@@ -126,6 +140,7 @@ mod tests {
             spec: "s".into(),
             secrets: Hidden([("n".into(), [("k".into(), "v".into())].into())].into()),
             object: Some("o".into()),
+            released: None,
         };
         let destination = |stream: &str, precision, state| KinesisDestination {
             stream: stream.into(),
@@ -140,9 +155,14 @@ mod tests {
                 KinesisState::Live(DescriptionVersion::new(4)),
             ),
         ];
-        let triggers = Triggers { declared: vec![Arc::new(trigger)], kinesis };
+        let triggers = Triggers { declared: vec![Arc::new(trigger.clone())], kinesis };
         assert_eq!(message(&triggers).unwrap().encode_to_vec(), bytes);
         assert_eq!(All::decode(&bytes[..]).unwrap().triggers(), Some(triggers));
         assert!(message(&Triggers::default()).is_none());
+        let released = trigger::Trigger { released: Some(UnixMillis(9)), ..trigger };
+        let triggers = Triggers { declared: vec![Arc::new(released)], kinesis: Vec::new() };
+        let bytes = message(&triggers).unwrap().encode_to_vec();
+        assert!(bytes.ends_with(b"\x32\x01o\x38\x09"));
+        assert_eq!(All::decode(&bytes[..]).unwrap().triggers(), Some(triggers));
     }
 }
