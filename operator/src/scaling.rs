@@ -20,7 +20,7 @@ use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 
 use self::history::History;
-use self::source::{Hold, Source};
+use self::source::{Hold, Reading, Source};
 use crate::annotations::is_paused;
 use crate::cli::Scaling;
 use crate::context::Shared;
@@ -113,7 +113,7 @@ struct Scaler {
     namespace: String,
     source: Source,
     history: History,
-    /// Why there is no history, if there is none.
+    /// Why the last sample is partial or missing, if it is.
     hold: Option<Hold>,
 }
 
@@ -143,17 +143,25 @@ impl Scaler {
     /// Adds a sample to the history. Without one the history is dropped, so that no window has a gap.
     async fn observe(&mut self, pool: &NodePool) {
         let cluster = self.context.clusters.get(&self.namespace);
-        let sample = self.source.read(cluster.as_deref(), &self.namespace, &self.settings).await;
+        let reading = self.source.read(cluster.as_deref(), &self.namespace, &self.settings).await;
         for report in std::mem::take(&mut self.source.damage) {
             self.context.record_event(pool, report.type_, report.reason, &report.note).await;
         }
-        self.hold = sample.as_ref().err().cloned();
-        match sample {
-            Ok(sample) => {
-                self.history.push(sample.with_totals(nodes::cpu_limit(&pool.spec)), &self.settings)
+        let cpu_limit = nodes::cpu_limit(&pool.spec);
+        self.hold = match reading {
+            Reading::Complete(sample) => {
+                self.history.push(sample.with_totals(cpu_limit), &self.settings);
+                None
             }
-            Err(_) => self.history = History::default(),
-        }
+            Reading::Partial(sample, hold) => {
+                self.history.push_partial(sample.with_totals(cpu_limit), &self.settings);
+                Some(hold)
+            }
+            Reading::Nothing(hold) => {
+                self.history = History::default();
+                Some(hold)
+            }
+        };
     }
 
     /// Carries out what follows from the history. Disks and partitions need a sample that nothing was decided from yet.

@@ -1,18 +1,41 @@
 //! The last samples of a cluster, without a gap.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use super::sample::{Metric, Sample, Series, Subject};
 use crate::cli::Scaling;
 
-/// The values of each series, the oldest first.
+/// One of so many samples of a window may be partial, and it still shows that the load was low.
+const PARTIAL_ONE_IN: usize = 10;
+
+/// See the module.
 #[derive(Debug, Default)]
-pub(super) struct History(BTreeMap<Series, Vec<f64>>);
+pub(super) struct History {
+    /// The values of each series, the oldest first.
+    series: BTreeMap<Series, Vec<f64>>,
+    /// Whether each sample is only a lower bound, the newest first.
+    is_partial: VecDeque<bool>,
+}
 
 impl History {
+    /// Adds a sample that is only a lower bound.
+    pub(super) fn push_partial(&mut self, sample: Sample, settings: &Scaling) {
+        self.push(sample, settings);
+        self.is_partial.iter_mut().take(1).for_each(|newest| *newest = true);
+    }
+
+    /// Whether the last samples are good enough for anything to fall.
+    pub(super) fn is_complete(&self, samples: usize) -> bool {
+        let partial = self.is_partial.iter().take(samples).filter(|it| **it).count();
+        self.is_partial.front() == Some(&false) && partial <= samples / PARTIAL_ONE_IN
+    }
+
     /// Adds a sample. A series that it lacks is dropped, and so is what no window reaches.
     pub(super) fn push(&mut self, sample: Sample, settings: &Scaling) {
-        let mut before = std::mem::take(&mut self.0);
+        let longest = settings.scale_in_after.max(settings.nodes_scale_in_after);
+        self.is_partial.push_front(false);
+        self.is_partial.truncate(settings.samples(longest.max(settings.split_ahead)));
+        let mut before = std::mem::take(&mut self.series);
         for (series, value) in sample.0 {
             let window = match series.0.subject() {
                 Subject::Units => settings.scale_in_after.max(settings.scale_out_after),
@@ -24,23 +47,23 @@ impl History {
             let mut values = before.remove(&series).unwrap_or_default();
             values.push(value);
             values.drain(..values.len().saturating_sub(settings.samples(window)));
-            self.0.insert(series, values);
+            self.series.insert(series, values);
         }
     }
 
     /// The values of a series; none if the last sample lacked it.
     pub(super) fn get(&self, metric: Metric, key: &str) -> &[f64] {
-        self.0.get(&(metric, key.to_owned())).map_or(&[], Vec::as_slice)
+        self.series.get(&(metric, key.to_owned())).map_or(&[], Vec::as_slice)
     }
 
     /// The keys of all series of a metric.
     pub(super) fn keys(&self, metric: Metric) -> impl Iterator<Item = &str> {
-        self.0.keys().filter(move |(it, _)| *it == metric).map(|(_, key)| &**key)
+        self.series.keys().filter(move |(it, _)| *it == metric).map(|(_, key)| &**key)
     }
 
     /// Drops all series with this key.
     pub(super) fn forget(&mut self, key: &str) {
-        self.0.retain(|(_, it), _| it != key);
+        self.series.retain(|(_, it), _| it != key);
     }
 }
 

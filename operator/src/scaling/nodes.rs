@@ -42,7 +42,8 @@ pub(super) fn recommend(
         Some(Recommendation { nodes, reason: format!("the use of {name} asks for {needed:.2}") })
     };
     let more = needed(settings.scale_out_after, |(lowest, _)| lowest);
-    let fewer = needed(settings.nodes_scale_in_after, |(_, highest)| highest / AFTERWARDS);
+    let fewer = needed(settings.nodes_scale_in_after, |(_, highest)| highest / AFTERWARDS)
+        .filter(|_| history.is_complete(settings.samples(settings.nodes_scale_in_after)));
     more.filter(|it| it.nodes > spec.replicas).or(fewer.filter(|it| it.nodes < spec.replicas))
 }
 
@@ -53,9 +54,11 @@ pub(super) fn kept_by(
     history: &History,
 ) -> Option<String> {
     let (name, needed) = scarcest(spec, history, 1, |(_, highest)| highest / AFTERWARDS)?;
-    (bounds.clamp(0) < spec.replicas).then(|| match in_whole_zones(spec, needed) < spec.replicas {
-        true => "the load has not been low for long enough".to_owned(),
-        false => format!("the use of {name} would be too high on fewer nodes"),
+    (bounds.clamp(0) < spec.replicas && history.is_complete(1)).then(|| {
+        match in_whole_zones(spec, needed) < spec.replicas {
+            true => "the load has not been low for long enough".to_owned(),
+            false => format!("the use of {name} would be too high on fewer nodes"),
+        }
     })
 }
 
@@ -163,6 +166,20 @@ pub(super) mod tests {
         );
         assert_eq!(after(&six, 30, &usage(1.5, 0.0, 0.0)), None);
         assert_eq!(after(&six, 30, &usage(0.0, 1.7, 0.0)), None);
+    }
+
+    #[test]
+    fn by_partial_figures_nodes_come_and_a_missed_scrape_does_not_keep_them() {
+        let after = |cpu: f64, is_partial: &dyn Fn(usize) -> bool| {
+            let mut history = History::default();
+            for minute in 0..30 {
+                let push = if is_partial(minute) { History::push_partial } else { History::push };
+                push(&mut history, usage(cpu, 0.0, 0.0), &settings());
+            }
+            recommend(&spec(6, &[]), BOUNDS, &history, &settings()).map(|it| it.nodes)
+        };
+        assert_eq!([after(4.0, &|_| true), after(0.1, &|it| it == 12)], [Some(7), Some(3)]);
+        assert_eq!([after(0.1, &|it| it == 29), after(0.1, &|it| it < 4)], [None, None]);
     }
 
     #[test]

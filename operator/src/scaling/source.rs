@@ -1,7 +1,7 @@
 //! Where samples come from, and when there is none.
 //!
 //! The nodes are always scraped. If there is a Prometheus, its figures are the sample, but only while those of the nodes confirm them: a wrong
-//! zero would take the units of every table.
+//! zero would take the units of every table. Otherwise, or if a node is silent, the figures of the nodes that answer are a lower bound.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -23,14 +23,14 @@ const CONFIRMING: usize = 3;
 /// A figure of Prometheus may be so many times their highest, or this part of their lowest.
 const TOLERANCE: f64 = 2.0;
 
-/// Why nothing follows the load. The texts do not change while the cause stays.
+/// Why nothing may fall. The texts do not change while the cause stays.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Hold {
     #[error("metrics are being collected")]
     Collecting,
     #[error("no node answers: see the NodePool")]
     NoCluster,
-    #[error("{node} gives no metrics: it is down, or of an older version")]
+    #[error("{node} gives no metrics: it is down, fenced, or of an older version")]
     Silent { node: String },
     #[error(
         "Prometheus does not answer: correct prometheus.url and caCertificate of the chart, or take them out; the operator's log has the cause"
@@ -72,10 +72,21 @@ impl Hold {
 pub(super) struct Source {
     /// The last scrape of each node that has answered.
     scrapes: BTreeMap<String, Scrape>,
+    /// The same for those that were silent the last time. Their next rates span the gap.
+    missed: BTreeMap<String, Scrape>,
     /// The last samples of the nodes, without a gap.
     direct: VecDeque<Sample>,
     /// What nodes have counted of damage, until it is recorded.
     pub(super) damage: Vec<Report>,
+}
+
+/// What is known of the load.
+#[derive(Debug, PartialEq)]
+pub(super) enum Reading {
+    Complete(Sample),
+    /// The load is at least that.
+    Partial(Sample, Hold),
+    Nothing(Hold),
 }
 
 impl Source {
@@ -85,24 +96,32 @@ impl Source {
         cluster: Option<&Cluster>,
         namespace: &str,
         settings: &Scaling,
-    ) -> Result<Sample, Hold> {
-        let (before, mut direct) =
+    ) -> Reading {
+        let (mut before, mut direct) =
             (std::mem::take(&mut self.scrapes), std::mem::take(&mut self.direct));
-        let client = &cluster.ok_or(Hold::NoCluster)?.client;
-        let nodes = client.nodes().await.map_err(|_unanswered| Hold::NoCluster)?.nodes;
-        let nodes: Vec<String> =
-            nodes.into_iter().filter(may_serve).map(|node| node.name).collect();
-        let scrapes = nodes
-            .iter()
+        before.append(&mut self.missed);
+        let Some(Cluster { client, .. }) = cluster else {
+            return Reading::Nothing(Hold::NoCluster);
+        };
+        let Ok(all) = client.nodes().await else { return Reading::Nothing(Hold::NoCluster) };
+        let serving: Vec<Node> = all.nodes.into_iter().filter(may_serve).collect();
+        let nodes: Vec<String> = serving.iter().map(|node| node.name.clone()).collect();
+        // One that is fenced or cut off has metrics, but not the load that it would have.
+        let reached = nodes.iter().zip(&serving).filter(|(_, it)| it.reached).map(|(name, _)| name);
+        let scrapes = reached
             .map(async |node| Some((node.clone(), Scrape::of(node, namespace, client).await?)));
         self.scrapes = join_all(scrapes).await.into_iter().flatten().collect();
         for (node, scrape) in &self.scrapes {
             self.damage
                 .extend(before.get(node).into_iter().flat_map(|it| scrape.damage_since(node, it)));
         }
-        let sample = sum(&nodes, &before, &self.scrapes)?;
-        let Some(url) = &settings.prometheus.url else { return Ok(sample) };
-        direct.push_front(sample);
+        let reading = sum(&nodes, &before, &self.scrapes);
+        before.retain(|node, _| nodes.contains(node) && !self.scrapes.contains_key(node));
+        self.missed = before;
+        let (Reading::Complete(own), Some(url)) = (&reading, &settings.prometheus.url) else {
+            return reading;
+        };
+        direct.push_front(own.clone());
         direct.truncate(CONFIRMING);
         self.direct = direct;
         let window = settings.interval * RATE_INTERVALS;
@@ -113,7 +132,11 @@ impl Source {
             self.direct.len() < CONFIRMING
                 && !matches!(hold, Hold::NoPrometheus | Hold::Unauthorized)
         };
-        confirmed.map_err(|hold| if is_early(&hold) { Hold::Collecting } else { hold })
+        match confirmed {
+            Ok(sample) => Reading::Complete(sample),
+            Err(hold) if is_early(&hold) => Reading::Partial(own.clone(), Hold::Collecting),
+            Err(hold) => Reading::Partial(own.clone(), hold),
+        }
     }
 
     /// Whether a node has answered the last scrape.
@@ -133,26 +156,26 @@ fn may_serve(node: &Node) -> bool {
     node.state == NodeState::Active || (node.state == NodeState::Draining && node.replicas > 0)
 }
 
-/// What all these nodes did between two scrapes of each.
+/// What these nodes did between two scrapes of each.
 fn sum(
     nodes: &[String],
     before: &BTreeMap<String, Scrape>,
     now: &BTreeMap<String, Scrape>,
-) -> Result<Sample, Hold> {
+) -> Reading {
     let answers = |node: &&String| {
         now.get(*node).is_some_and(|it| it.values.of(Metric::Cores).next().is_some())
     };
-    if let Some(node) = nodes.iter().find(|node| !answers(node)) {
-        return Err(Hold::Silent { node: node.clone() });
+    let rates = |node: &String| now.get(node)?.since(before.get(node)?);
+    let each: Vec<Sample> = nodes.iter().filter(answers).filter_map(rates).collect();
+    let silent = nodes.iter().find(|node| !answers(node));
+    let hold = silent.map_or(Hold::Collecting, |node| Hold::Silent { node: node.clone() });
+    let (count, mut sample) = (each.len(), Sample::default());
+    each.into_iter().flat_map(|it| it.0).for_each(|(series, value)| sample.add(series, value));
+    match count {
+        0 => Reading::Nothing(hold),
+        _ if count < nodes.len() => Reading::Partial(sample, hold),
+        _ => Reading::Complete(sample),
     }
-    let mut sample = Sample::default();
-    for (node, scrape) in now {
-        let rates = before.get(node).and_then(|before| scrape.since(before));
-        for (series, value) in rates.ok_or(Hold::Collecting)?.0 {
-            sample.add(series, value);
-        }
-    }
-    Ok(sample)
 }
 
 /// A sample of Prometheus, if the last ones of the nodes confirm it. Tables that are too new for that are left out. A partition is checked before
@@ -221,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sample_has_two_scrapes_of_every_node() {
+    fn nodes_without_two_scrapes_make_a_sample_partial() {
         let scrapes = |nodes: &[&str], units: u32, at: Instant| -> BTreeMap<String, Scrape> {
             let text = format!(
                 "stator_server_cores 1\nstator_capacity_refused_total{{table=\"t\"}} {units}"
@@ -231,9 +254,15 @@ mod tests {
         let (nodes, first) = (["a", "b"].map(str::to_owned), Instant::now());
         let later = first + std::time::Duration::from_secs(2);
         let sum = |before, now| sum(&nodes, &scrapes(before, 0, first), &scrapes(now, 6, later));
-        let both = sum(&["a", "b"], &["a", "b"]).unwrap();
-        assert_eq!(both.of(Metric::Refused).collect::<Vec<_>>(), [("t//", 6.0)]);
-        assert_eq!(sum(&["a"], &["a", "b"]), Err(Hold::Collecting));
-        assert_eq!(sum(&["a", "b"], &["a"]), Err(Hold::Silent { node: "b".to_owned() }));
+        let of = |nodes: &[&str]| {
+            let cores = nodes.iter().map(|&node| ((Metric::Cores, node.to_owned()), 1.0));
+            let refused = ((Metric::Refused, "t//".to_owned()), 3.0 * nodes.len() as f64);
+            Sample(cores.chain([refused]).collect())
+        };
+        let silent = Hold::Silent { node: "b".to_owned() };
+        assert_eq!(sum(&["a", "b"], &["a", "b"]), Reading::Complete(of(&["a", "b"])));
+        assert_eq!(sum(&["a"], &["a", "b"]), Reading::Partial(of(&["a"]), Hold::Collecting));
+        assert_eq!(sum(&["a", "b"], &["a"]), Reading::Partial(of(&["a"]), silent));
+        assert_eq!(sum(&[], &["a", "b"]), Reading::Nothing(Hold::Collecting));
     }
 }

@@ -14,6 +14,9 @@ use crate::kinds::NodePool;
 impl Scaler {
     /// Has one partition be split, if one is due.
     pub(super) async fn split_ahead(&mut self, pool: &NodePool) -> Result<(), Error> {
+        if !self.history.is_complete(self.settings.samples(self.settings.split_ahead)) {
+            return Ok(());
+        }
         let rises = |metric| {
             self.history
                 .keys(metric)

@@ -63,9 +63,13 @@ impl Scaler {
             Activity::Active => {
                 Some((true, "MetricsAvailable", format!("it follows the metrics of {source}")))
             }
-            Activity::Held(hold) => {
-                Some((false, hold.reason(), format!("it holds what it has: {hold}")))
-            }
+            Activity::Held(hold) => Some((
+                false,
+                hold.reason(),
+                format!(
+                    "nothing falls, and it rises only by what the nodes that answer say: {hold}"
+                ),
+            )),
         };
         let (generation, now) = (object.meta().generation, Timestamp::now());
         let new = said.map(|(is_true, reason, message)| {

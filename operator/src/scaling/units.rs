@@ -54,9 +54,9 @@ pub(super) fn decide(
             since_increase: since(scaled.last_increase),
             since_decrease: since(scaled.last_decrease),
         };
-        let step = target
-            .policy
-            .and_then(|it| load.more(it, settings).or_else(|| load.fewer(it, settings)));
+        let is_complete = history.is_complete(settings.samples(settings.scale_in_after));
+        let fewer = |policy| load.fewer(policy, settings).filter(|_| is_complete);
+        let step = target.policy.and_then(|it| load.more(it, settings).or_else(|| fewer(it)));
         let wanted = step.map_or(units, |it| whole(it.units)).max(target.min).min(target.max);
         let may_fall = scaled.may_decrease && !target.scale_in_suspended;
         if wanted == units || !(if wanted < units { may_fall } else { !target.scale_out_suspended })
@@ -199,6 +199,18 @@ pub(super) mod tests {
         );
         assert_eq!([check(&[0.0; 14], 0.0), check(&[50.0; 15], 0.0)], [100; 2]);
         assert_eq!([check(&[42.0; 15], 0.0), check(&[0.0; 15], 0.0)], [66, 50]);
+    }
+
+    #[test]
+    fn by_partial_figures_units_rise_and_do_not_fall() {
+        let after = |consumed: f64, complete: usize, partial: usize| {
+            let (mut history, sample) = (History::default(), writes(consumed, 0.0));
+            (0..partial).for_each(|_| history.push_partial(sample.clone(), &settings()));
+            (0..complete).for_each(|_| history.push(sample.clone(), &settings()));
+            decide("t", &scaled(100), &history, &settings(), NOW).units.write
+        };
+        assert_eq!([after(300.0, 0, 2), after(0.0, 0, 15), after(0.0, 13, 2)], [200, 100, 100]);
+        assert_eq!(after(0.0, 14, 1), 50);
     }
 
     #[test]
