@@ -1,6 +1,8 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  annotations:
+    stator.dev/pruning-destroys: "Nothing: the bucket stays, and the nodes go on using a store that tables or backups need."
   name: objectstores.stator.dev
 spec:
   group: stator.dev

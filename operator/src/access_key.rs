@@ -60,8 +60,7 @@ impl Kind for AccessKey {
     ) -> Result<Option<Verdict>, Error> {
         let revoke =
             async |it: &Cluster| delete(&keys_of(self, &it.client).await?, &it.client).await;
-        let refusal = scope.let_go(self, Feature::POLICIES, revoke).await?;
-        Ok(refusal.map(|why| Verdict::stalled(Reason::Refused, why)))
+        scope.let_go_or_abandon(self, Feature::POLICIES, revoke).await
     }
 
     async fn announce(&self, before: &AccessKeyStatus, now: &AccessKeyStatus, context: &Context) {

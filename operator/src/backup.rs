@@ -85,9 +85,7 @@ impl Kind for Backup {
             return Ok(None);
         }
         let delete = async |it: &Cluster| delete(self, &it.client).await;
-        let refusal = scope.let_go(self, Feature::BACKUPS, delete).await?;
-        Ok(refusal
-            .map(|why| Verdict::stalled(Reason::InUse, format!("it is to be deleted, but {why}"))))
+        Ok(scope.let_go(self, Feature::BACKUPS, delete).await?.verdict(Reason::InUse))
     }
 }
 

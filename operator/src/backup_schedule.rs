@@ -21,7 +21,6 @@ use crate::driver::{Kind, OUTSIDE_PACE, Object, Outcome, Scope};
 use crate::error::Error;
 use crate::kinds::{Backup, BackupSchedule, BackupScheduleStatus, Phase, Reason, Verdict};
 
-mod cron;
 mod orphans;
 mod plan;
 #[cfg(test)]

@@ -4,15 +4,22 @@ use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use kube::ResourceExt;
+use serde::Serialize;
+use serde_json::json;
 use stator_admin::api::POLICIES_LEVEL;
 use stator_admin::api::{ARCHIVE_LEVEL, AWS_POLICIES_LEVEL, REGIONS_LEVEL, RELEASE_LEVEL, Table};
 use stator_admin_client::{Client, Error, Tls};
 use tokio::time::Instant;
+use xxhash_rust::xxh3::xxh3_64;
 
 use crate::kinds::{Reason, Verdict};
 
 /// How long the list of tables is used again: many tables are reconciled at the same time, and nodes count all items for each list.
 const LIST_TIME: Duration = Duration::from_secs(1);
+
+/// After so long an object is declared again in any case: the nodes do not show its secrets, and a user may have changed them there.
+const DECLARED_TIME: Duration = Duration::from_secs(600);
 
 /// A node that takes longer to be connected is not there: others can answer.
 const CONNECT_TIME: Duration = Duration::from_secs(2);
@@ -25,6 +32,8 @@ pub(crate) struct Clusters(Mutex<HashMap<String, Option<Arc<Cluster>>>>);
 pub(crate) struct Cluster {
     pub(crate) client: Client,
     tables: tokio::sync::Mutex<Option<TableList>>,
+    /// A hash of what was last declared for an object, and when, by its uid.
+    declared: Arc<Mutex<HashMap<String, (u64, Instant)>>>,
 }
 
 /// The tables as the nodes listed them.
@@ -99,8 +108,9 @@ impl Clusters {
 
     /// Sets the client for the cluster of this namespace; `None` if no node answers.
     pub(crate) fn set(&self, namespace: &str, client: Option<Client>) {
+        let declared = self.get(namespace).map(|it| Arc::clone(&it.declared)).unwrap_or_default();
         let tables = tokio::sync::Mutex::default();
-        let cluster = client.map(|client| Arc::new(Cluster { client, tables }));
+        let cluster = client.map(|client| Arc::new(Cluster { client, tables, declared }));
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.insert(namespace.to_owned(), cluster);
     }
@@ -110,6 +120,29 @@ impl Cluster {
     /// What objects wait for if the nodes lack a feature. Those of earlier releases do not know its requests.
     pub(crate) async fn lacks(&self, feature: Feature) -> Result<Option<Verdict>, Error> {
         Ok(feature.missing_at(self.client.status().await?.feature_level))
+    }
+
+    /// Returns what `probe` finds of an object on the nodes. First it has them `declare` it, unless they have just that already: each
+    /// declaration is a line of their audit log.
+    pub(crate) async fn keep_declared<T, Probe: Future<Output = Result<Option<T>, Error>>>(
+        &self,
+        object: &impl ResourceExt,
+        declaration: &impl Serialize,
+        declare: impl Future<Output = Result<(), Error>>,
+        probe: impl Fn() -> Probe,
+    ) -> Result<Option<T>, Error> {
+        let (uid, hash) =
+            (object.uid().unwrap_or_default(), xxh3_64(json!(declaration).to_string().as_bytes()));
+        let all = || self.declared.lock().unwrap_or_else(PoisonError::into_inner);
+        all().retain(|_, (_, at)| at.elapsed() < DECLARED_TIME);
+        let is_known = all().get(&uid).is_some_and(|(known, _)| *known == hash);
+        if is_known && let Ok(Some(found)) = probe().await {
+            return Ok(Some(found));
+        }
+        all().remove(&uid);
+        declare.await?;
+        all().insert(uid, (hash, Instant::now()));
+        probe().await
     }
 
     /// The table of this name as it is, or was a second ago; never as it was before it was declared.
@@ -132,7 +165,34 @@ impl Cluster {
 
 #[cfg(test)]
 mod tests {
+    use k8s_openapi::api::core::v1::Secret;
+
     use super::*;
+
+    #[tokio::test]
+    async fn an_object_is_declared_again_only_if_it_has_changed_or_is_missing() {
+        let clusters = Clusters::default();
+        let client = Client { nodes: Vec::new(), tls: None, connect_time: CONNECT_TIME };
+        clusters.set("shop", Some(client));
+        let (cluster, object) = (clusters.get("shop").unwrap(), Secret::default());
+        for (declaration, found, is_due) in [
+            ("a", Some(()), true),
+            ("a", Some(()), false),
+            ("b", Some(()), true),
+            ("b", None, true),
+        ] {
+            let mut is_declared = false;
+            let declare = async {
+                is_declared = true;
+                Ok(())
+            };
+            cluster
+                .keep_declared(&object, &declaration, declare, || async { Ok(found) })
+                .await
+                .unwrap();
+            assert_eq!(is_declared, is_due, "{declaration} {found:?}");
+        }
+    }
 
     #[tokio::test]
     async fn a_list_does_not_answer_for_a_table_that_was_declared_since() {

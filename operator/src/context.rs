@@ -26,6 +26,8 @@ use crate::scaling::Scalers;
 pub(crate) const MANAGER: &str = "stator-operator";
 /// How long to wait after the first failure, and after many.
 const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(120));
+/// The longest for an object that only waits, such as a deleted one for its nodes.
+const WAITING_PAUSE: Duration = Duration::from_secs(15);
 
 /// See the module.
 pub(crate) struct Context {
@@ -230,9 +232,10 @@ impl Context {
         let pause = PAUSES.0.saturating_mul(1 << (*count - 1).min(7)).min(PAUSES.1);
         drop(failures);
         let (kind, name, namespace) = (K::kind(&()), object.name_any(), object.namespace());
-        if !matches!(error, Error::Stays) {
-            tracing::warn!(%kind, name, namespace, error = %Chain(error), "will try again");
+        if matches!(error, Error::Stays) {
+            return Action::requeue(spread(pause.min(WAITING_PAUSE)));
         }
+        tracing::warn!(%kind, name, namespace, error = %Chain(error), "will try again");
         Action::requeue(spread(pause))
     }
 }

@@ -27,7 +27,7 @@ use tokio::time::{Instant, timeout};
 
 pub(crate) use self::object::Object;
 pub(crate) use self::pace::{OUTSIDE_PACE, Outcome, PACE, every};
-pub(crate) use self::scope::Scope;
+pub(crate) use self::scope::{Parting, Scope};
 use crate::annotations::pause;
 use crate::context::Context;
 use crate::error::Error;

@@ -46,8 +46,10 @@ pub use global_table::{
     ConsistencyMode, GlobalTable, GlobalTableSpec, GlobalTableStatus, ReplicaDeletionPolicy,
     ReplicaSpec, ReplicaState,
 };
-pub use migration::{Migration, MigrationCutover, MigrationSide, MigrationSpec, MigrationStatus};
-pub use node_pool::{NodePool, NodePoolSpec, NodePoolStatus, Storage, WhenScaled};
+pub use migration::{
+    Migration, MigrationCutover, MigrationSide, MigrationSpec, MigrationStatus, MigrationStorage,
+};
+pub use node_pool::{NodePool, NodePoolSpec, NodePoolStatus, Storage, UpgradeWindow, WhenScaled};
 pub use object_store::{ObjectStore, ObjectStoreSpec, ObjectStoreStatus};
 pub use pod_template::{ContainerFields, PodFields, PodMetadata, PodTemplate};
 pub use reason::Reason;

@@ -19,6 +19,16 @@ impl Set {
         format!("{}-{ordinal}", self.name)
     }
 
+    /// The nodes that the pool says.
+    pub fn nodes(&self) -> impl Iterator<Item = String> {
+        (0..self.replicas).map(|ordinal| self.node(ordinal))
+    }
+
+    /// Whether a node is one of these.
+    pub fn has(&self, node: &str) -> bool {
+        self.ordinal(node).is_some_and(|ordinal| ordinal < self.replicas)
+    }
+
     /// The number of a node, if it is one of this set, however many that has.
     pub fn ordinal(&self, node: &str) -> Option<i32> {
         let digits = node.strip_prefix(&self.name)?.strip_prefix('-')?;
@@ -73,6 +83,7 @@ pub(crate) mod tests {
             auto_scaling: None,
             suspend: None,
             hold_feature_level: None,
+            upgrade_window: None,
             throughput: None,
             region: None,
             account: None,

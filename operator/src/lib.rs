@@ -25,6 +25,7 @@ pub mod cli;
 mod cluster_restore;
 mod clusters;
 mod context;
+mod cron;
 mod driver;
 mod error;
 mod figures;

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
-use kube::api::{DeleteParams, LogParams};
+use kube::api::{DeleteParams, LogParams, Preconditions};
 
 use self::status::{Observed, Report};
 use crate::driver::{Kind, Object, Outcome, Scope};
@@ -66,6 +66,10 @@ async fn provide(object: &Migration, scope: &Scope) -> Result<Observed, Error> {
     };
     let (pods, name) = (context.api::<Pod>(Some(&namespace)), wanted.name());
     let starting = Observed::Pending(format!("the pod {name} starts"));
+    let claim = context.api::<PersistentVolumeClaim>(Some(&namespace)).get_opt(name).await?;
+    if let Some(mistake) = correct_class(object, claim.as_ref(), scope).await? {
+        return Ok(mistake);
+    }
     let Some(pod) = pods.get_opt(name).await? else {
         if let Some(obstacle) = obstacle(object, scope).await? {
             return Ok(obstacle);
@@ -88,11 +92,45 @@ async fn provide(object: &Migration, scope: &Scope) -> Result<Observed, Error> {
         }
     }
     // A pod fails only if it is evicted. If the log of one that has succeeded is gone, the next says it again.
-    if !is_current || matches!(phase, Some("Failed" | "Succeeded")) {
+    if !is_current || claim.is_none() || matches!(phase, Some("Failed" | "Succeeded")) {
         pods.delete(name, &DeleteParams::default()).await?;
         return Ok(starting);
     }
-    Ok(report(&pod).await.map_or_else(|| Observed::of_silent(&pod), Observed::Running))
+    let silent = || Observed::of_silent(&pod, claim.as_ref());
+    Ok(report(&pod).await.map_or_else(silent, Observed::Running))
+}
+
+/// Deletes a claim of another StorageClass than the object says, unless it has a volume. Returns how the object is, if there was one.
+async fn correct_class(
+    object: &Migration,
+    claim: Option<&PersistentVolumeClaim>,
+    scope: &Scope,
+) -> Result<Option<Observed>, Error> {
+    let (context, namespace, name) = (&scope.context, object.home(), objects::name(object));
+    let Some((claim, there)) = claim.and_then(|it| Some((it, it.spec.as_ref()?))) else {
+        return Ok(None);
+    };
+    let wanted = object.spec.storage.as_ref().and_then(|it| it.storage_class_name.as_ref());
+    // The API server writes the default class into a claim without one, so the claim cannot tell.
+    let is_other = match wanted {
+        Some(_) => wanted != there.storage_class_name.as_ref(),
+        None => there.volume_name.is_none() && !objects::is_current(claim, &objects::claim(object)),
+    };
+    if !is_other {
+        return Ok(None);
+    }
+    if there.volume_name.is_some() {
+        let class = there.storage_class_name.as_deref().unwrap_or_default();
+        return Ok(Some(Observed::Failed(format!(
+            "its copy is on a volume of the StorageClass {class:?}: set storageClassName back, or delete the claim {name} and its pod to copy anew"
+        ))));
+    }
+    // Unless it has got a volume meanwhile.
+    let same = Preconditions { resource_version: claim.resource_version(), uid: None };
+    let how = DeleteParams::default().preconditions(same);
+    context.api::<PersistentVolumeClaim>(Some(&namespace)).delete_opt(&name, &how).await?;
+    context.api::<Pod>(Some(&namespace)).delete_opt(&name, &DeleteParams::default()).await?;
+    Ok(Some(Observed::Pending(format!("the claim {name} is made again"))))
 }
 
 async fn report(pod: &Pod) -> Option<Report> {

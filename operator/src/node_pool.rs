@@ -41,6 +41,7 @@ mod rollout;
 mod secrets;
 mod status;
 mod triggers;
+mod window;
 
 pub(crate) use access::{Key, REVOKE};
 pub(crate) use rollout::Rollout;
@@ -58,7 +59,7 @@ impl Kind for NodePool {
         if advanced.is_err() || !context.clusters.is_known(namespace) {
             self.observe(scope).await;
         }
-        let verdict = obstacles::explain(pool, advanced?, status, context).await?;
+        let verdict = obstacles::explain(pool, advanced?, context).await?;
         if pool.is_scaled() {
             context.scalers.wake(namespace);
         }
@@ -132,8 +133,9 @@ async fn advance(
         return lost::forget(pool, namespace, &observed, context).await;
     }
     claims::hold(&observed, &identity, namespace, context).await?;
-    let mistake =
-        annotations::carry_out(pool, namespace, &mut observed, &mut notes, context).await?;
+    let mistake = annotations::carry_out(pool, &mut observed, &mut notes, context).await?;
+    observed.asked.under_way = notes.get(notes::MOVE).and_then(|it| it.parse().ok());
+    collect::measure_if_needed(&mut observed, &pool.spec.storage.size.0, &client).await;
 
     let mut plan = plan::next(pool, &sets, &identity, &observed);
     let level = observed.cluster.as_ref().map(|it| it.status.feature_level);
@@ -156,7 +158,8 @@ async fn advance(
         damaged::amend(&mut plan, frame, &observed, &client, &mut notes, context).await?;
         recovery::amend(&mut plan, frame, &observed, &client, &mut notes, context).await?;
     }
-    let Plan { sizes, actions, mut verdict } = plan;
+    let Plan { sizes, actions, mut verdict, under_way } = plan;
+    notes.set((notes::MOVE, under_way.map(Into::into)), namespace, context).await?;
     let awaited = region_port::publish(frame, &authorities, level, status, context).await?;
     let awaited =
         missing.clone().or(client_tls::publish(frame, status, context).await?).or(awaited);

@@ -9,6 +9,7 @@ use std::time::Duration;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
 use kube::runtime::Controller;
+use kube::runtime::events::EventType;
 use stator_admin::Problem;
 use stator_admin::api::{DeclareStore, SecretKey, is_credential_of};
 use stator_model::StoreUri;
@@ -16,7 +17,7 @@ use stator_model::StoreUri;
 use crate::annotations::{ABANDON, pause};
 use crate::clusters::{Cluster, Feature};
 use crate::context::Context;
-use crate::driver::{Kind, Object, Outcome, Scope};
+use crate::driver::{Kind, Object, Outcome, Parting, Scope};
 use crate::error::{Error, failed};
 use crate::kinds::{
     ObjectStore, ObjectStoreSpec, ObjectStoreStatus, Phase, Reason, Reference, Verdict,
@@ -27,6 +28,9 @@ mod default;
 
 /// How often a store that works is probed.
 const PROBE_EVERY: Duration = Duration::from_secs(60);
+
+/// How long a deleted store waits for tables and backups that are deleted together with it.
+const RETAINED_AFTER: Duration = Duration::from_secs(120);
 
 /// The fields of a Secret.
 type Fields = BTreeMap<String, SecretKey>;
@@ -53,21 +57,33 @@ impl Kind for ObjectStore {
     ) -> Result<Option<Verdict>, Error> {
         let name = self.name_any();
         let delete = async |it: &Cluster| it.client.delete_store(&name).await;
-        let Some(why) = scope.let_go(self, Feature::BACKUPS, delete).await? else {
-            // Nodes go on using a store that is abandoned.
-            if !self.annotations().contains_key(ABANDON) {
+        let why = match scope.let_go(self, Feature::BACKUPS, delete).await? {
+            // Nodes go on using a store that is abandoned, and its key ring.
+            Parting::Done if !self.annotations().contains_key(ABANDON) => {
                 let label = key_secrets::key_ring(&name);
-                key_secrets::protect(&label, &[], &self.home(), &scope.context).await?;
+                return key_secrets::protect(&label, &[], &self.home(), &scope.context)
+                    .await
+                    .map(|_| None);
             }
-            return Ok(None);
+            Parting::Refused(why) => why,
+            other @ (Parting::Done | Parting::Unreached(_)) => {
+                return Ok(other.verdict(Reason::InUse));
+            }
         };
-        // Kubernetes cannot take a deletion back, so this may last: the nodes still need new credentials and keys.
+        // Kubernetes cannot take a deletion back. Only when this object is gone can a revert in Git bring the next.
+        if self.deleted_for() >= RETAINED_AFTER {
+            let note = format!(
+                "the nodes go on using the store, because {why}: apply the object again, or they get no new credentials and keys"
+            );
+            scope.context.record_event(self, EventType::Warning, "StoreRetained", &note).await;
+            return Ok(None);
+        }
         let declared = match pause(self) {
             Some(verdict) => verdict,
             None => declare(self, scope, status).await?,
         };
         let text = format!(
-            "it is to be deleted, but {why}: end that first, or to keep the store set the annotation {ABANDON} and apply it again; {}",
+            "it is to be deleted, but {why}: unless that ends in two minutes, the object goes and the nodes keep the store; {}",
             declared.message
         );
         Ok(Some(Verdict::stalled(Reason::InUse, text)))
@@ -104,12 +120,13 @@ async fn declare(
     };
     let policy = objects::store_egress(store, declared.credentials.keys().map(String::as_str));
     obstacles::let_out_by(&policy, namespace, context).await?;
-    let probed = async {
-        cluster.client.declare_store(&name, &declared).await?;
-        cluster.client.store(&name).await
-    };
-    let there = match probed.await {
-        Ok(there) => there,
+    let declare = cluster.client.declare_store(&name, &declared);
+    let probe = || async { cluster.client.store(&name).await.map(Some) };
+    let there = match cluster.keep_declared(store, &declared, declare, probe).await {
+        Ok(Some(there)) => there,
+        Ok(None) => {
+            return Ok(Verdict::reconciling(Reason::WaitingForNodes, "not all nodes know it yet"));
+        }
         Err(error) => return failed(error),
     };
     // Only now: the nodes refuse a ring that lacks a key, and the earlier one is still needed then.

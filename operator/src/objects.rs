@@ -39,7 +39,7 @@ pub(crate) use clients::{
 pub(crate) use cluster::{
     ADMIN_PORT, AUTHORITY, EGRESS, NODES, authority, budget, egress, identity, network,
 };
-pub(crate) use nodes::{RENEW, certificates, config, stateful_set};
+pub(crate) use nodes::{Nodes, RENEW, certificates, config, stateful_set};
 pub(crate) use recovery::recovery_pod;
 pub(crate) use regions::{REGION_PORT, REGIONS, region_service, remote_egress};
 pub(crate) use sent::Sent;

@@ -13,7 +13,7 @@ use kube::{Api, ResourceExt};
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::kinds::{NodePool, NodePoolSpec, NodePoolStatus, Phase, Reason, Verdict};
+use crate::kinds::{NodePool, NodePoolSpec, Phase, Reason, Verdict};
 use crate::layout;
 use crate::objects::{self, EGRESS, FURTHER_EGRESS, Frame, NODES, Object};
 use crate::quantity::compare;
@@ -32,7 +32,6 @@ struct Surroundings {
 pub(crate) async fn explain(
     pool: &NodePool,
     verdict: Verdict,
-    status: &NodePoolStatus,
     context: &Context,
 ) -> Result<Verdict, Error> {
     let concerns = [
@@ -41,14 +40,10 @@ pub(crate) async fn explain(
         Reason::NodeCannotRun,
         Reason::NodesRestarting,
         Reason::DisksGrowing,
+        Reason::DisksMoving,
     ];
     if !concerns.contains(&verdict.reason) {
         return Ok(verdict);
-    }
-    if verdict.phase == Phase::Ready
-        && let Some(text) = shrinks(&pool.spec, status)
-    {
-        return Ok(Verdict::stalled(Reason::InvalidSpec, text));
     }
     let namespace = pool.namespace().unwrap_or_default();
     let surroundings = observe(&namespace, &verdict, context).await?;
@@ -97,18 +92,8 @@ fn obstacle(pool: &NodePool, surroundings: &Surroundings) -> Option<String> {
 /// What will become a problem for nodes that all serve now.
 fn risk(pool: &NodePool, surroundings: &Surroundings) -> Option<String> {
     two_budgets(surroundings)
-        .or_else(|| one_host(surroundings))
+        .or_else(|| one_host(&pool.spec, surroundings))
         .or_else(|| first_evicted(&pool.spec))
-}
-
-/// A smaller size that was accepted before the disks were seen to have grown.
-fn shrinks(spec: &NodePoolSpec, status: &NodePoolStatus) -> Option<String> {
-    let (wanted, there) = (&spec.storage.size.0, status.storage_size.as_ref()?);
-    compare(wanted, there)?.is_lt().then(|| {
-        format!(
-            "disks have {there} already and cannot shrink to {wanted}: set storage.size to {there}"
-        )
-    })
 }
 
 /// Pods or claims that the API server refuses. Only Events of their StatefulSet report that.
@@ -126,8 +111,11 @@ fn refused(pool: &NodePool, surroundings: &Surroundings) -> Option<String> {
             let (what, why) = event.note.as_ref()?.split_once(" failed error: ")?;
             let pod = what
                 .split(' ')
-                .find(|word| set.ordinal(word).is_some_and(|it| it < set.replicas))?;
-            (!is_there(pod)).then(|| why.split_once(" is forbidden: ").map_or(why, |(_, why)| why))
+                // While data moves to other disks, a set has one node more.
+                .find(|word| set.ordinal(word).is_some_and(|it| it <= set.replicas))?;
+            // A claim that is replaced goes by itself.
+            (!is_there(pod) && !why.ends_with("is being deleted"))
+                .then(|| why.split_once(" is forbidden: ").map_or(why, |(_, why)| why))
         })?;
     let remedies = [
         ("exceeded quota", "raise the ResourceQuota, or ask for less in the NodePool"),
@@ -209,7 +197,11 @@ fn two_budgets(surroundings: &Surroundings) -> Option<String> {
 }
 
 /// A host with several nodes, which would fail together.
-fn one_host(surroundings: &Surroundings) -> Option<String> {
+fn one_host(spec: &NodePoolSpec, surroundings: &Surroundings) -> Option<String> {
+    // With a zone for each replica, the nodes of a host share no partition.
+    if spec.zones.as_ref().is_some_and(|zones| zones.len() >= 3) {
+        return None;
+    }
     let host = |pod: &Pod| pod.spec.as_ref().and_then(|spec| spec.node_name.clone());
     let hosts: Vec<String> = surroundings.pods.iter().filter_map(host).collect();
     let count = |host: &String| hosts.iter().filter(|it| *it == host).count();

@@ -240,6 +240,7 @@ fn pool_defaults(path: Option<&Path>) -> Result<NodePoolSpec, StartError> {
             auto_scaling: None,
             suspend: None,
             hold_feature_level: None,
+            upgrade_window: None,
             throughput: None,
             region: None,
             account: None,

@@ -35,8 +35,7 @@ impl Kind for RemoteCluster {
         _: &mut RemoteClusterStatus,
     ) -> Result<Option<Verdict>, Error> {
         let delete = async |it: &Cluster| it.client.delete_remote(&self.spec.region_name).await;
-        let refusal = scope.let_go(self, Feature::REGIONS, delete).await?;
-        Ok(refusal.map(|why| Verdict::stalled(Reason::Refused, why)))
+        Ok(scope.let_go(self, Feature::REGIONS, delete).await?.verdict(Reason::Refused))
     }
 
     fn wake(controller: Controller<Self>, scope: &Arc<Scope>) -> Controller<Self> {
@@ -63,15 +62,15 @@ async fn declare(remote: &RemoteCluster, scope: &Scope) -> Result<Verdict, Error
         ca_certificate: Some(spec.ca_certificate.clone()),
         accept_clients: spec.accept_clients == Some(true),
     };
-    let probed = async {
-        cluster.client.declare_remote(&spec.region_name, &declared).await?;
-        cluster.client.regions().await
+    let declare = cluster.client.declare_remote(&spec.region_name, &declared);
+    let probe = || async {
+        let all = cluster.client.regions().await?.remote_clusters;
+        Ok(all.into_iter().find(|it| it.region == spec.region_name))
     };
-    let all = match probed.await {
-        Ok(regions) => regions.remote_clusters,
+    let there = match cluster.keep_declared(remote, &declared, declare, probe).await {
+        Ok(there) => there,
         Err(error) => return failed(error),
     };
-    let there = all.into_iter().find(|it| it.region == spec.region_name);
     Ok(match there.map(|it| it.problem) {
         Some(None) => Verdict::ready(Reason::RemoteReached, "it answers, and trusts this cluster"),
         Some(Some(problem)) => {

@@ -9,12 +9,10 @@ use kube::ResourceExt;
 use stator_admin::api::{self, BackupStatus};
 
 use super::SCHEDULE;
-use crate::annotations::ADOPT;
+use crate::annotations::{ADOPT, is_deleted_now};
 use crate::figures::{number, time};
 use crate::kinds::{Backup, BackupObjectStatus, BackupPhase, Reason, Verdict};
 
-/// The annotation that has a backup deleted together with its object.
-pub(super) const DELETE_NOW: &str = "stator.dev/delete-now";
 /// The deadline of an object that names none.
 const DEADLINE_SECONDS: i64 = 86_400;
 
@@ -55,7 +53,7 @@ pub(super) fn pruned<'a>(
 pub(super) fn outlives(object: &Backup) -> bool {
     matches!(object.phase(), Some(BackupPhase::Available | BackupPhase::Damaged))
         && !object.labels().contains_key(SCHEDULE)
-        && object.annotations().get(DELETE_NOW).is_none_or(|value| value != "true")
+        && !is_deleted_now(object)
 }
 
 /// Decides. `found` has the backup of the status if that exists, and else all of the object's name, the oldest first.

@@ -2,7 +2,7 @@ use serde_json::{Value, json};
 
 use super::decide::rounded;
 use super::*;
-use crate::annotations::ADOPT;
+use crate::annotations::{ADOPT, DELETE_NOW};
 
 /// An object that was created at the second 1,000, with a deadline of a minute.
 fn object(status: Value) -> Backup {
@@ -95,7 +95,7 @@ fn a_pruned_backup_stays_and_is_adopted_by_an_object_of_its_name_and_table() {
     assert!(outlives(&ready) && !outlives(&object(json!({"backupStatus": "CREATING"}))));
     let mut scheduled = ready.clone();
     scheduled.labels_mut().insert(SCHEDULE.to_owned(), "nightly".to_owned());
-    ready.annotations_mut().insert(decide::DELETE_NOW.to_owned(), "true".to_owned());
+    ready.annotations_mut().insert(DELETE_NOW.to_owned(), "true".to_owned());
     assert!(!outlives(&scheduled) && !outlives(&ready));
 
     let of_lost = api::Backup { released: true, ..backup("1", "old", "AVAILABLE") };

@@ -8,10 +8,10 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::Selector;
 
-use super::cron::Cron;
 use super::{RETENTION, SCHEDULE};
 use crate::backup::generated_name;
 use crate::backup::verify::{self, VERIFY};
+use crate::cron::Cron;
 use crate::kinds::{
     Backup, BackupPhase, BackupSchedule, BackupScheduleSpec, BackupScheduleStatus, BackupSettings,
     BackupSpec, ConcurrencyPolicy, Reason, Reference, Table, Verdict,
@@ -59,7 +59,8 @@ pub(super) fn plan(
         history.values().flatten().filter(|it| it.annotations().get(RETENTION) != spec.retention());
     plan.annotate = differing.map(|it| it.name_any()).collect();
     let invalid = |text: String| Verdict::stalled(Reason::InvalidSpec, text);
-    let cron = Cron::read(&spec.schedule, spec.time_zone.as_deref()).map_err(|it| it.to_string());
+    let cron =
+        Cron::read(&spec.schedule, spec.time_zone.as_deref()).map_err(|it| format!("spec.{it}"));
     let (cron, selected) = match cron.and_then(|cron| Ok((cron, selected(spec, tables)?))) {
         Ok(read) => read,
         Err(text) => return Plan { verdict: invalid(text), ..plan },

@@ -2,9 +2,11 @@
 
 use std::fmt::Debug;
 use std::sync::Mutex;
+use std::time::Duration;
 
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use k8s_openapi::jiff::Timestamp;
 use kube::core::object::HasStatus;
 use kube::runtime::reflector::store::Writer;
 use kube::{Resource, ResourceExt};
@@ -36,6 +38,12 @@ pub(crate) trait Object:
     /// None until an operator has seen the object.
     fn conditions(&self) -> &[Condition] {
         self.status().map_or(&[], Self::conditions_of)
+    }
+
+    /// How long ago it was deleted; zero if it was not.
+    fn deleted_for(&self) -> Duration {
+        let since = self.meta().deletion_timestamp.as_ref().map_or(Timestamp::MAX, |it| it.0);
+        Duration::try_from(Timestamp::now().duration_since(since)).unwrap_or_default()
     }
 
     /// Its namespace.

@@ -27,6 +27,8 @@ const OUTSIDE: &[Reason] = &[
     Reason::NotRestored,
     Reason::KeyMissing,
     Reason::DisksLost,
+    Reason::DisksTooSmall,
+    Reason::NodeFenced,
     Reason::StoreFailing,
     Reason::WaitingForSecret,
     Reason::WaitingForTable,
@@ -54,6 +56,7 @@ impl From<Verdict> for Outcome {
         let again = match verdict.phase {
             _ if OUTSIDE.contains(&verdict.reason) => OUTSIDE_PACE,
             Phase::Reconciling => PACE,
+            Phase::Stalled if verdict.reason == Reason::NodeCannotRun => OUTSIDE_PACE,
             Phase::Ready | Phase::Stalled => RESYNC,
         };
         Self { verdict, again: spread(again) }

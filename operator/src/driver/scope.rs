@@ -7,7 +7,6 @@ use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use k8s_openapi::NamespaceResourceScope;
-use k8s_openapi::jiff::Timestamp;
 use kube::api::ListParams;
 use kube::core::PartialObjectMeta;
 use kube::runtime::events::EventType;
@@ -19,6 +18,7 @@ use stator_admin_client::Error as RequestError;
 use tokio::sync::{broadcast, watch};
 
 use super::object::Stores;
+use super::sweep::Sweep;
 use super::{OUTSIDE_PACE, Object, PACE};
 use crate::annotations::ABANDON;
 use crate::clusters::{Cluster, Feature};
@@ -28,7 +28,7 @@ use crate::kinds::{
     Backup, BackupSchedule, ClusterRestore, NodePool, ObjectStore, Reason, Table, Verdict,
 };
 
-/// How long a deleted object waits for the nodes.
+/// How long a deleted object waits for the nodes, if a sweep can do its work later.
 const PATIENCE: Duration = Duration::from_secs(300);
 /// Tables that wait for a new status, at most. Others are found again later.
 const OUTDATED_TABLES: usize = 1_024;
@@ -43,6 +43,34 @@ pub(crate) struct Scope {
     /// By the names of kinds. A kind has no entry until the API server has answered.
     listings: watch::Sender<HashMap<Cow<'static, str>, Listing>>,
     stopped: watch::Receiver<bool>,
+}
+
+/// What has become of the request that the nodes forget a deleted object.
+pub(crate) enum Parting {
+    /// They have, or need not.
+    Done,
+    /// They still need what it stands for.
+    Refused(String),
+    /// They do not answer.
+    Unreached(String),
+}
+
+impl Parting {
+    /// Why the object stays, if it does. `refused` is the reason for a refusal.
+    pub(crate) fn verdict(self, refused: Reason) -> Option<Verdict> {
+        match self {
+            Self::Done => None,
+            Self::Refused(why) => {
+                Some(Verdict::stalled(refused, format!("it is to be deleted, but {why}")))
+            }
+            Self::Unreached(why) => {
+                let text = format!(
+                    "it is deleted as soon as the nodes know that, or at once with the annotation {ABANDON}; {why}"
+                );
+                Some(Verdict::reconciling(Reason::WaitingForNodes, text))
+            }
+        }
+    }
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -222,7 +250,7 @@ impl Scope {
         })
     }
 
-    /// Has the nodes `forget` a deleted object. Returns why it stays, if they refuse.
+    /// Has the nodes `forget` a deleted object.
     ///
     /// IMPORTANT: the deletion of a namespace deletes no backup, and waits for nothing. The object store is what outlives it.
     pub(crate) async fn let_go(
@@ -230,34 +258,44 @@ impl Scope {
         object: &impl Object,
         feature: Feature,
         forget: impl AsyncFnOnce(&Cluster) -> Result<(), RequestError>,
-    ) -> Result<Option<String>, Error> {
+    ) -> Result<Parting, Error> {
         let namespace = object.home();
         if object.annotations().contains_key(ABANDON)
             || !self.has_pool(&namespace)
             || self.context.is_namespace_deleted(&namespace).await?
         {
-            return Ok(None);
+            return Ok(Parting::Done);
         }
-        let failure = match self.cluster(&namespace, feature).await? {
+        Ok(match self.cluster(&namespace, feature).await? {
             Ok(cluster) => match forget(&cluster).await {
-                Ok(()) => return Ok(None),
+                Ok(()) => Parting::Done,
                 Err(RequestError::Refused(it)) if it.reason == Refusal::Conflict => {
-                    return Ok(Some(it.message));
+                    Parting::Refused(it.message)
                 }
-                Err(error) => error.to_string(),
+                Err(error) => Parting::Unreached(failed(error)?.message),
             },
             // Such nodes know nothing of the object.
-            Err(verdict) if verdict.reason == Reason::WaitingForUpgrade => return Ok(None),
-            Err(verdict) => verdict.message,
-        };
-        self.abandon(object, &failure).await.map(|()| None)
+            Err(verdict) if verdict.reason == Reason::WaitingForUpgrade => Parting::Done,
+            Err(verdict) => Parting::Unreached(verdict.message),
+        })
+    }
+
+    /// The same for a kind that has a sweep: its objects need not wait for nodes that are away. Returns why one stays, if it does.
+    pub(crate) async fn let_go_or_abandon(
+        &self,
+        object: &impl Sweep,
+        feature: Feature,
+        forget: impl AsyncFnOnce(&Cluster) -> Result<(), RequestError>,
+    ) -> Result<Option<Verdict>, Error> {
+        match self.let_go(object, feature, forget).await? {
+            Parting::Unreached(failure) => self.abandon(object, &failure).await.map(|()| None),
+            parting @ (Parting::Done | Parting::Refused(_)) => Ok(parting.verdict(Reason::Refused)),
+        }
     }
 
     /// Lets a deleted object go that the nodes still know, once it has waited long enough or has no pool.
-    pub(crate) async fn abandon(&self, object: &impl Object, failure: &str) -> Result<(), Error> {
-        let since = object.meta().deletion_timestamp.as_ref().map_or(Timestamp::MAX, |it| it.0);
-        let waited = Duration::try_from(Timestamp::now().duration_since(since)).unwrap_or_default();
-        if self.has_pool(&object.home()) && waited < PATIENCE {
+    pub(crate) async fn abandon(&self, object: &impl Sweep, failure: &str) -> Result<(), Error> {
+        if self.has_pool(&object.home()) && object.deleted_for() < PATIENCE {
             return Err(Error::Stays);
         }
         let note = format!("the object is deleted, but the nodes do not know that: {failure}");

@@ -147,6 +147,9 @@ pub struct AccessKeyStatus {
     pub conditions: Vec<Condition>,
 }
 
+/// What the deletion of an object destroys.
+pub(super) const PRUNING: &str = "The access key, at once. The next object gets another.";
+
 /// What `kubectl get` shows.
 pub(super) const COLUMNS: &[Column] = &[
     Column::new("Key", "string", ".status.accessKeyId"),

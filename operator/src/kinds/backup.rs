@@ -163,6 +163,9 @@ impl Backup {
     }
 }
 
+/// What the deletion of an object destroys.
+pub(super) const PRUNING: &str = "The backup, after seven days in which the next object adopts it. One of a schedule goes at once.";
+
 /// What `kubectl get` shows.
 pub(super) const COLUMNS: &[Column] = &[
     Column::new("Table", "string", ".spec.tableRef.name"),

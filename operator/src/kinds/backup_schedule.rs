@@ -114,6 +114,9 @@ pub struct BackupScheduleStatus {
     pub conditions: Vec<Condition>,
 }
 
+/// What the deletion of an object destroys.
+pub(super) const PRUNING: &str = "Nothing: its Backups stay until their retention ends.";
+
 /// What `kubectl get` shows.
 pub(super) const COLUMNS: &[Column] = &[
     Column::new("Schedule", "string", ".spec.schedule"),

@@ -172,6 +172,9 @@ pub struct StoredBackup {
     pub item_count: i64,
 }
 
+/// What the deletion of an object destroys.
+pub(super) const PRUNING: &str = "Nothing: restored tables stay.";
+
 /// What `kubectl get` shows.
 pub(super) const COLUMNS: &[Column] = &[
     Column::new("Tables", "string", ".status.progress"),

@@ -4,7 +4,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
     CustomResourceColumnDefinition, CustomResourceDefinition, JSON, JSONSchemaProps,
     JSONSchemaPropsOrArray, JSONSchemaPropsOrBool, ValidationRule,
 };
-use kube::CustomResourceExt;
+use kube::{CustomResourceExt, ResourceExt};
 use serde_json::{Value, json};
 
 use super::{FEWEST_NODES, reference};
@@ -46,6 +46,13 @@ impl Column {
     }
 }
 
+/// The annotation of a definition that says what the deletion of an object destroys.
+pub(super) const PRUNING: &str = "stator.dev/pruning-destroys";
+
+/// A quantity of Kubernetes, as a text.
+pub(super) const QUANTITY: &str =
+    r"^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$";
+
 /// The folders of the definitions in the repository: for `kubectl apply`, and for the chart.
 const FOLDERS: [&str; 2] = ["crds", "charts/stator/files/crds"];
 
@@ -65,7 +72,7 @@ pub fn files() -> Vec<(String, String)> {
 pub fn definitions() -> Vec<CustomResourceDefinition> {
     macro_rules! all {
         ($($kind:ident in $module:ident),*) => {
-            vec![$(definition(super::$kind::crd(), super::$module::COLUMNS, super::$module::RULES)),*]
+            vec![$(definition(super::$kind::crd(), super::$module::COLUMNS, super::$module::RULES, super::$module::PRUNING)),*]
         };
     }
     super::with_all!(all)
@@ -92,7 +99,9 @@ fn definition(
     mut made: CustomResourceDefinition,
     columns: &[Column],
     rules: &[Rule],
+    pruning: &str,
 ) -> CustomResourceDefinition {
+    made.annotations_mut().insert(PRUNING.to_owned(), pruning.to_owned());
     let column = |it: &Column| CustomResourceColumnDefinition {
         name: it.name.to_owned(),
         type_: it.kind.to_owned(),
@@ -133,6 +142,7 @@ fn definition(
 pub(super) fn is_foreign(path: &str) -> bool {
     let parents = ["spec.template.spec.", "spec.template.node.", "spec.networkPolicy."];
     parents.iter().any(|it| path.starts_with(it))
+        || ["spec.affinity", "spec.env", "spec.envFrom"].contains(&path)
         || ["plugin.resources", "plugin.volumeMounts"].iter().any(|it| path.ends_with(it))
 }
 
@@ -174,6 +184,15 @@ fn tidy(schema: &mut JSONSchemaProps) {
     }
     if let Some(JSONSchemaPropsOrBool::Schema(values)) = &mut schema.additional_properties {
         tidy(values);
+        // The values of resources. A pod takes `cpu: 0.5`, which is neither an integer nor a text.
+        if values.x_kubernetes_int_or_string.take().is_some() {
+            values.x_kubernetes_preserve_unknown_fields = Some(true);
+        }
+    }
+    if schema.x_kubernetes_int_or_string.is_some()
+        && schema.description.take_if(|it| it.starts_with("Quantity is")).is_some()
+    {
+        schema.pattern = Some(QUANTITY.to_owned());
     }
     match &mut schema.items {
         Some(JSONSchemaPropsOrArray::Schema(items)) => tidy(items),

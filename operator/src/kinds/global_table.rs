@@ -109,6 +109,9 @@ pub struct ReplicaState {
     pub problem: Option<String>,
 }
 
+/// What the deletion of an object destroys.
+pub(super) const PRUNING: &str = "Nothing: the replicas stay.";
+
 /// What `kubectl get` shows.
 pub(super) const COLUMNS: &[Column] = &[
     Column::new("Table", "string", ".spec.tableRef.name"),

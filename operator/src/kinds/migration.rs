@@ -1,13 +1,18 @@
 //! `Migration`: runs `stator migrate` in a pod.
 
-use k8s_openapi::api::core::v1::ResourceRequirements;
+use std::collections::BTreeMap;
+
+use k8s_openapi::api::core::v1::{
+    Affinity, EnvFromSource, EnvVar, LocalObjectReference, ResourceRequirements, Toleration,
+};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::Storage;
-use super::crd::{Column, Rule};
+use super::PodMetadata;
+use super::crd::{Column, QUANTITY, Rule};
 
 /// What is moved, from where to where.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema, CustomResource)]
@@ -56,16 +61,57 @@ pub struct MigrationSpec {
     pub export: Option<String>,
     /// The volume with positions and changes that wait; 10Gi if absent. It stays when the Migration is deleted.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub storage: Option<Storage>,
+    pub storage: Option<MigrationStorage>,
     /// The ServiceAccount of the pod, for credentials by IRSA or EKS Pod Identity.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub service_account_name: Option<String>,
     /// The resources of the pod.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resources: Option<ResourceRequirements>,
+    /// Variables of the pod, such as HTTPS_PROXY and NO_PROXY.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 64))]
+    pub env: Option<Vec<EnvVar>>,
+    /// Secrets and ConfigMaps with variables.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 16))]
+    pub env_from: Option<Vec<EnvFromSource>>,
+    /// Labels that the host of the pod has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub node_selector: Option<BTreeMap<String, String>>,
+    /// Taints of hosts that the pod tolerates.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 50))]
+    pub tolerations: Option<Vec<Toleration>>,
+    /// The hosts and the other pods that the pod prefers, requires or avoids.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub affinity: Option<Affinity>,
+    /// The PriorityClass of the pod.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub priority_class_name: Option<String>,
+    /// The Secrets for pulling the image; those of the NodePool if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 16))]
+    pub image_pull_secrets: Option<Vec<LocalObjectReference>>,
+    /// Labels and annotations of the pod.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pod_metadata: Option<PodMetadata>,
     /// Set it after the writers have stopped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cutover: Option<MigrationCutover>,
+}
+
+/// The volume of a migration.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct MigrationStorage {
+    /// Its size, such as 100Gi. It can grow if the StorageClass allows that.
+    #[schemars(extend("pattern" = QUANTITY))]
+    pub size: Quantity,
+    /// Its StorageClass; the default one of the Kubernetes cluster if absent. It can be corrected until there is a volume.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub storage_class_name: Option<String>,
 }
 
 /// A database. With a region alone it is AWS. With neither region nor endpoint it is the database of this namespace.
@@ -145,6 +191,10 @@ impl MigrationCutover {
     }
 }
 
+/// What the deletion of an object destroys.
+pub(super) const PRUNING: &str =
+    "Nothing: its volume stays, and the next object goes on from there.";
+
 /// What `kubectl get` shows.
 pub(super) const COLUMNS: &[Column] = &[
     Column::READY,
@@ -158,6 +208,12 @@ pub(super) const COLUMNS: &[Column] = &[
 
 /// What the API server refuses.
 pub(super) const RULES: &[Rule] = &[
+    Rule {
+        field: ".spec.podMetadata.labels",
+        rule: "!has(self.spec.podMetadata) || !has(self.spec.podMetadata.labels) || \
+               !('app.kubernetes.io/name' in self.spec.podMetadata.labels)",
+        message: "the pod is found by the label app.kubernetes.io/name: leave it out",
+    },
     Rule {
         field: ".spec.tables",
         rule: "self.spec.tables == oldSelf.spec.tables",

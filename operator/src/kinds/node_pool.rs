@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use stator_admin::api::Throughput;
 
-use super::crd::{Column, Rule};
+use super::crd::{Column, QUANTITY, Rule};
 use super::remote_cluster::REGION;
 use super::{
     Audit, AutoGrow, ClientService, ClientTls, Contact, Encryption, FEWEST_NODES, Ingress,
@@ -63,6 +63,9 @@ pub struct NodePoolSpec {
     /// as soon as all nodes run the new version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hold_feature_level: Option<bool>,
+    /// When the nodes may begin to get a new version of the chart; at any time if absent. Changes of the pool itself never wait.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub upgrade_window: Option<UpgradeWindow>,
     /// Which limits of throughput the nodes enforce.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub throughput: Option<Throughput>,
@@ -175,13 +178,30 @@ impl NodePoolStatus {
     }
 }
 
+/// Times that recur.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct UpgradeWindow {
+    /// When it opens, in the format of cron: `0 2 * * SAT`.
+    #[schemars(length(min = 1, max = 128))]
+    pub schedule: String,
+    /// How long it is open, such as 4h or 90m. An upgrade that has begun goes on.
+    #[schemars(length(min = 2, max = 8), regex(pattern = r"^([0-9]{1,3}h)?([0-9]{1,3}m)?$"))]
+    pub duration: String,
+    /// The time zone of the schedule, such as Europe/Dublin; UTC if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub time_zone: Option<String>,
+}
+
 /// The disk of a node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Storage {
-    /// Its size, such as 100Gi. It can grow if the StorageClass allows that, but never shrink.
+    /// Its size, such as 100Gi. It grows if the StorageClass allows that. With a smaller size, the data moves to new disks.
+    #[schemars(extend("pattern" = QUANTITY))]
     pub size: Quantity,
-    /// Its StorageClass; the default one of the Kubernetes cluster if absent. Cannot be changed.
+    /// Its StorageClass; the default one of the Kubernetes cluster if absent. With another name, the data moves to new disks.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub storage_class_name: Option<String>,
@@ -221,7 +241,7 @@ pub struct NodePoolStatus {
     /// How many of them serve.
     #[serde(default)]
     pub ready_replicas: i32,
-    /// The size of the smallest disk of a node.
+    /// The size that the disks of new nodes have.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 64))]
     pub storage_size: Option<String>,
@@ -248,6 +268,10 @@ pub struct NodePoolStatus {
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
 }
+
+/// What the deletion of an object destroys.
+pub(super) const PRUNING: &str =
+    "Nothing: the nodes stop, and their disks stay for the next object.";
 
 /// What `kubectl get` shows.
 pub(super) const COLUMNS: &[Column] = &[
@@ -296,21 +320,14 @@ pub(super) const RULES: &[Rule] = &[
                z.lowerAscii().replace('.', '-').replace('_', '-')))",
         message: "zones differ by more than capitals, dots and underscores",
     },
-    // If the StorageClass refuses a larger size, a user can set the old one again. The rule applies only when the size is reduced: all other
-    // writes pass, above all those of a status.
+    // A smaller size would have no effect. The rule applies only when the size is reduced: all other writes pass, above all those of a
+    // status.
     Rule {
         field: ".spec.storage.size",
         rule: "quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.spec.storage.size))) >= 0 || \
-               !has(self.status) || !has(self.status.storageSize) || \
+               !has(self.spec.storage.autoGrow) || !has(self.status) || !has(self.status.storageSize) || \
                quantity(string(self.spec.storage.size)).compareTo(quantity(self.status.storageSize)) >= 0",
-        message: "disks cannot shrink: the size is at least status.storageSize",
-    },
-    Rule {
-        field: ".spec.storage.storageClassName",
-        rule: "has(self.spec.storage.storageClassName) == has(oldSelf.spec.storage.storageClassName) && \
-               (!has(self.spec.storage.storageClassName) || \
-               self.spec.storage.storageClassName == oldSelf.spec.storage.storageClassName)",
-        message: "the StorageClass cannot be changed",
+        message: "disks cannot shrink with autoGrow: take that out until they have shrunk",
     },
     Rule {
         field: ".spec.template.metadata.labels",

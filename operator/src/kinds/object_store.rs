@@ -56,6 +56,10 @@ pub struct ObjectStoreStatus {
     pub conditions: Vec<Condition>,
 }
 
+/// What the deletion of an object destroys.
+pub(super) const PRUNING: &str =
+    "Nothing: the bucket stays, and the nodes go on using a store that tables or backups need.";
+
 /// What `kubectl get` shows.
 pub(super) const COLUMNS: &[Column] = &[
     Column::new("URI", "string", ".spec.uri"),

@@ -115,7 +115,7 @@ pub enum Reason {
     KeyExpired,
     /// All nodes of the pool serve.
     NodesReady,
-    /// All nodes serve, and get the new image or region of the operator after another database.
+    /// All nodes serve, and get the new image or region of the operator after another database, or in their window.
     UpgradeQueued,
     /// Nodes start or join.
     NodesStarting,
@@ -131,6 +131,12 @@ pub enum Reason {
     DisksGrowing,
     /// Disks cannot become larger.
     DisksCannotGrow,
+    /// Data moves to disks of another class or size, or off a node that leaves.
+    DisksMoving,
+    /// The data does not fit on disks of the size that the `spec` says.
+    DisksTooSmall,
+    /// A user has fenced a node.
+    NodeFenced,
     /// Nodes have no room for new data.
     DisksFull,
     /// Claims of disks were deleted, and their nodes get new disks, one after the other.

@@ -5,8 +5,9 @@ use std::fmt::Display;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
     CustomResourceDefinition, JSONSchemaProps, JSONSchemaPropsOrArray, JSONSchemaPropsOrBool,
 };
+use kube::ResourceExt;
 
-use super::crd::is_foreign;
+use super::crd::{PRUNING, QUANTITY, is_foreign};
 
 /// Its path in the repository.
 pub(super) const PATH: &str = "docs/reference/kinds.md";
@@ -34,6 +35,8 @@ fn section(definition: &CustomResourceDefinition) -> String {
         let schema = version.schema.as_ref().and_then(|it| it.open_api_v3_schema.as_ref());
         let Some(schema) = schema else { continue };
         text += &format!("\n`apiVersion: {group}/{}`. {}\n", version.name, meaning(schema));
+        let pruning = definition.annotations().get(PRUNING);
+        text.extend(pruning.map(|it| format!("\n**What a deletion destroys**: {it}\n")));
         for (part, schema) in schema.properties.iter().flatten() {
             text += &format!("\n**`{part}`**: {}\n\n", meaning(schema));
             text += "| field | type | what it means |\n|---|---|---|\n";
@@ -99,12 +102,14 @@ fn name(schema: &JSONSchemaProps) -> String {
         return values.map(|value| format!("`{value}`")).collect::<Vec<_>>().join(" or ");
     }
     // Of these a definition says only that they are numbers or texts.
-    let other = if schema.x_kubernetes_int_or_string == Some(true) { "Quantity" } else { "any" };
+    let is_quantity = schema.x_kubernetes_int_or_string == Some(true) || schema.pattern.is_some();
+    let other = if is_quantity { "Quantity" } else { "any" };
     schema.type_.clone().unwrap_or_else(|| other.to_owned())
 }
 
 fn bounds(schema: &JSONSchemaProps) -> Vec<String> {
-    let pattern = schema.pattern.as_ref().map(|pattern| format!("matching `{pattern}`"));
+    let pattern = schema.pattern.as_ref().filter(|it| *it != QUANTITY);
+    let pattern = pattern.map(|pattern| format!("matching `{pattern}`"));
     let bounds = [
         range(schema.minimum, schema.maximum, ""),
         range(schema.min_items, schema.max_items, ""),

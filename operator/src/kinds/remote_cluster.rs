@@ -124,6 +124,10 @@ pub enum IpFamilyPolicy {
     RequireDualStack,
 }
 
+/// What the deletion of an object destroys.
+pub(super) const PRUNING: &str =
+    "Nothing but the trust in that cluster. It waits while a table has a replica there.";
+
 /// What `kubectl get` shows.
 pub(super) const COLUMNS: &[Column] = &[
     Column::new("Address", "string", ".spec.address"),

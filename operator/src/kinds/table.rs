@@ -139,6 +139,10 @@ pub struct Partitions {
     pub without_leader: i64,
 }
 
+/// What the deletion of an object destroys.
+pub(super) const PRUNING: &str =
+    "Nothing, unless `deletionPolicy` says so: the table stays for the next object.";
+
 /// What `kubectl get` shows.
 pub(super) const COLUMNS: &[Column] = &[
     Column::new("Status", "string", ".status.tableStatus"),

@@ -52,6 +52,10 @@ pub struct TriggerStatus {
     pub lost_records: Option<i64>,
 }
 
+/// What the deletion of an object destroys.
+pub(super) const PRUNING: &str =
+    "The position in the stream, after 24 hours in which the next object goes on there.";
+
 /// What `kubectl get` shows.
 pub(super) const COLUMNS: &[Column] = &[
     Column::new("Table", "string", ".spec.tableName"),

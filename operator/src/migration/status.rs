@@ -1,6 +1,6 @@
 //! The status of a Migration, from what its pod shows.
 
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 use serde::Deserialize;
 
@@ -42,7 +42,7 @@ pub(super) fn has_ended(status: &MigrationStatus) -> bool {
 
 impl Observed {
     /// Why a pod does not answer.
-    pub(super) fn of_silent(pod: &Pod) -> Self {
+    pub(super) fn of_silent(pod: &Pod, claim: Option<&PersistentVolumeClaim>) -> Self {
         let (name, status) = (pod.name_any(), pod.status.clone().unwrap_or_default());
         let container = status.container_statuses.into_iter().flatten().next().unwrap_or_default();
         let state = container.state.unwrap_or_default();
@@ -67,9 +67,13 @@ impl Observed {
             status.conditions.into_iter().flatten().find(|it| it.type_ == "PodScheduled");
         let cause =
             state.waiting.and_then(|it| it.message).or(unscheduled.and_then(|it| it.message));
+        // The scheduler does not name the volume that is missing.
+        let unbound = claim.and_then(|it| it.spec.as_ref()).filter(|it| it.volume_name.is_none());
+        let class = unbound.and_then(|it| it.storage_class_name.as_ref());
+        let volume = class.map(|it| format!(", whose volume is to come from StorageClass {it},"));
         Self::Pending(cause.map_or_else(
             || format!("the pod {name} starts"),
-            |it| format!("the pod {name} waits: {it}"),
+            |it| format!("the pod {name}{} waits: {it}", volume.unwrap_or_default()),
         ))
     }
 

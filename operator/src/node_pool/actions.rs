@@ -89,12 +89,12 @@ async fn carry_out_one(
         }
         PoolAction::DeleteDisk { node } => {
             claims.delete(&format!("data-{node}"), &DeleteParams::default()).await?;
-            ("DiskDeleted", format!("{node} had left the cluster, and now its disk is deleted"))
+            ("DiskDeleted", format!("{node} holds nothing, and its disk is deleted"))
         }
         PoolAction::DeleteUnusedClaim { node } => {
             claims.delete(&format!("data-{node}"), &DeleteParams::default()).await?;
             let note =
-                format!("{node} gets another disk: the one that an older pool claimed never came");
+                format!("{node} gets another disk: the one that was claimed before never came");
             ("ClaimDeleted", note)
         }
         PoolAction::GrowDisk { node, size } => {
@@ -104,7 +104,9 @@ async fn carry_out_one(
         PoolAction::RecreateSet { set } => {
             let sets: Api<StatefulSet> = Api::namespaced(kubernetes(), namespace);
             sets.delete(set, &DeleteParams::orphan()).await?;
-            let note = format!("{set}: new nodes get larger disks; those that run are left alone");
+            let note = format!(
+                "{set}: new nodes get disks as storage says; those that run are left alone"
+            );
             ("StatefulSetRemade", note)
         }
     })

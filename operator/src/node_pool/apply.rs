@@ -2,14 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+
 use super::authorities::Authorities;
 use super::notes::Notes;
 use super::observed::Observed;
 use super::{annotations, secrets};
 use crate::context::Context;
 use crate::error::Error;
+use crate::kinds::Storage;
 use crate::layout::Set;
-use crate::objects::{self, Frame};
+use crate::objects::{self, Frame, Nodes};
 use crate::obstacles;
 
 /// Applies all objects; what a StatefulSet needs comes before it. Returns whether one of these has changed.
@@ -34,12 +37,23 @@ pub(super) async fn apply(
     let region = frame.pool.region(&context.region);
     for (set, &size) in sets.iter().zip(sizes) {
         secrets::certificates(frame, set, size, authorities, context).await?;
-        context.apply(namespace, &objects::config(frame, set, region)).await?;
+        context
+            .apply(
+                namespace,
+                &objects::config(frame, set, region, observed.asked.fenced.as_deref()),
+            )
+            .await?;
         // The API server refuses to change the disks of a set that exists.
         let there = observed.sets.iter().find(|it| it.name == set.name);
-        let disk = there.map_or(&frame.pool.spec.storage.size.0, |it| &it.disk);
-        let mut object = objects::stateful_set(frame, set, (size, disk), image, region);
-        annotations::mark_restart(&mut object, notes);
+        let Storage { size: Quantity(disk), storage_class_name: class, .. } =
+            &frame.pool.spec.storage;
+        let nodes = Nodes {
+            replicas: size,
+            disk: there.map_or(disk, |it| &it.disk),
+            class: there.map_or(class, |it| &it.class).as_deref(),
+            restart_mark: annotations::restart_mark(notes),
+        };
+        let object = objects::stateful_set(frame, set, nodes, image, region);
         is_changed |= context.apply(namespace, &object).await?;
     }
     Ok(is_changed)

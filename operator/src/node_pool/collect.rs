@@ -9,12 +9,13 @@ use stator_admin::api::{Node, NodeState};
 use stator_admin_client::Client;
 
 use super::authorities::Authorities;
-use super::observed::{self, Cluster, Disk, Observed};
+use super::observed::{self, Asked, Cluster, Disk, Move, Observed};
 use super::secrets;
 use crate::clusters;
 use crate::context::Context;
 use crate::error::Error;
 use crate::objects;
+use crate::quantity::compare;
 
 /// How many nodes are tried for one answer: one that is up is among them, or most are down.
 const MOST_TRIED: usize = 5;
@@ -48,11 +49,12 @@ pub(super) async fn collect(
     let cluster = Cluster::of(&client).await;
     let cluster = cluster.inspect_err(|error| tracing::debug!(namespace, %error, "no answer")).ok();
     if let Some(cluster) = &cluster {
-        // Those that run and are not let in may have another disk than the cluster knows.
+        // Those that run and are not let in may be fenced, or have another disk than the cluster knows.
         let is_missed = |pod: &&mut observed::Pod| {
             let missed = |it: &&Node| it.name == pod.name && it.state != NodeState::Lost;
             let node = cluster.nodes.iter().find(missed);
-            !pod.is_ready && pod.trouble.is_none() && node.is_some_and(|node| !node.reached)
+            let is_out = node.map_or(pod.is_stuck, |node| !node.reached || node.unable);
+            !pod.is_ready && pod.trouble.is_none() && is_out
         };
         let missed = pods.iter_mut().filter(is_missed).take(MOST_TRIED);
         get_memberships(missed, namespace, &client).await;
@@ -60,7 +62,18 @@ pub(super) async fn collect(
         let runs = |pod: &&mut observed::Pod| pod.trouble.is_none() && !pod.is_deleted;
         get_memberships(pods.iter_mut().filter(runs), namespace, &client).await;
     }
-    Ok((Observed { sets, pods, disks, namespace_is_deleted, cluster }, client))
+    let asked = Asked::default();
+    Ok((Observed { sets, pods, disks, namespace_is_deleted, cluster, asked }, client))
+}
+
+/// Asks the nodes how much data they have, if disks may have to shrink to this size.
+pub(super) async fn measure_if_needed(observed: &mut Observed, size: &str, client: &Client) {
+    let is_larger = |set: &observed::Set| compare(&set.disk, size).is_some_and(|it| it.is_gt());
+    let shrinks =
+        observed.asked.under_way == Some(Move::Shrink) || observed.sets.iter().any(is_larger);
+    if let Some(cluster) = observed.cluster.as_mut().filter(|_| shrinks) {
+        cluster.measure(client).await;
+    }
 }
 
 /// Notes how far these nodes are on their way into the cluster, as far as they answer.

@@ -16,7 +16,13 @@ use crate::identity;
 /// The cluster was formed: it has answered at least once.
 pub(super) const FORMED: &str = "stator.dev/formed";
 /// The value of the pool's annotation `stator.dev/restart` that was carried out last.
-pub(super) const RESTARTED: &str = "stator.dev/restarted";
+pub(super) const RESTARTED: &str = "stator.dev/restarted-for";
+/// The same by an operator before 0.3.0, which marked pods as `kubectl rollout restart` does. That stays until the next restart.
+pub(super) const RESTARTED_AS_KUBECTL: &str = "stator.dev/restarted";
+/// The node that the annotation `stator.dev/remove-node` names, and the uid that its claim had then.
+pub(super) const REMOVED: &str = "stator.dev/removed-node";
+/// Data moves to other disks, and why.
+pub(super) const MOVE: &str = "stator.dev/disk-move";
 /// The node that was replaced last because the annotation `stator.dev/replace-node` named it.
 pub const REPLACED: &str = "stator.dev/replaced-node";
 /// Access keys that are in no Secret any more, as JSON: until when each is valid.

@@ -1,9 +1,12 @@
 //! What there is of a cluster, as far as decisions need it.
 
+use std::collections::BTreeMap;
+
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{
     self, ContainerState, ContainerStatus, PersistentVolumeClaim, PodCondition,
 };
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
 use stator_admin::EXIT_DAMAGED;
@@ -16,6 +19,8 @@ use crate::identity;
 
 /// A node that runs and has not served for so long may need a change of the pool.
 const STUCK: SignedDuration = SignedDuration::from_secs(60);
+/// A node that cannot run for so long waits for no new host, but for a user.
+const OVERDUE: SignedDuration = SignedDuration::from_mins(5);
 /// The name of the resource that is the size of a disk.
 const STORAGE: &str = "storage";
 
@@ -32,6 +37,43 @@ pub(super) struct Observed {
     pub(super) namespace_is_deleted: bool,
     /// What the nodes report; `None` if none answers.
     pub(super) cluster: Option<Cluster>,
+    pub(super) asked: Asked,
+}
+
+/// What annotations ask for and notes say, besides the `spec`.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Asked {
+    /// The node that is to leave with its disk.
+    pub(super) leaving: Option<String>,
+    /// The node that is to be fenced.
+    pub(super) fenced: Option<String>,
+    pub(super) under_way: Option<Move>,
+}
+
+/// Why data moves to other disks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::EnumString)]
+pub(super) enum Move {
+    /// They are to be of another class, or a node leaves.
+    Replace,
+    /// They are to be smaller, and perhaps that too.
+    Shrink,
+}
+
+/// What a node that does not serve says about its fence.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Standing {
+    /// It was not asked, or does not answer.
+    Unknown,
+    Unfenced,
+    Fenced,
+}
+
+impl Observed {
+    /// The node that has this name in the cluster.
+    pub(super) fn member(&self, name: &str) -> Option<&Node> {
+        let nodes = &self.cluster.as_ref()?.nodes;
+        nodes.iter().find(|node| node.name == name && node.state != NodeState::Lost)
+    }
 }
 
 /// A StatefulSet.
@@ -43,6 +85,8 @@ pub(super) struct Set {
     pub(super) revision: Option<String>,
     /// How large the disk of a new pod is.
     pub(super) disk: String,
+    /// The StorageClass that it names for that disk.
+    pub(super) class: Option<String>,
     /// It is being deleted.
     pub(super) is_deleted: bool,
     /// When it was made.
@@ -54,6 +98,7 @@ pub(super) struct Set {
 pub(crate) struct Disk {
     /// The node that it belongs to.
     pub(crate) node: String,
+    pub(super) uid: String,
     /// The size that the claim requests.
     pub(super) requested: String,
     /// The StorageClass that it comes from.
@@ -86,6 +131,11 @@ pub(super) struct Pod {
     pub(super) is_damaged: bool,
     /// It runs, but has not served for so long that it may never serve.
     pub(super) is_stuck: bool,
+    /// It has not served for so long that a user has to look, if it does not even run.
+    pub(super) is_overdue: bool,
+    /// Its node starts, and ends again.
+    pub(super) crashes: bool,
+    pub(super) standing: Standing,
     /// It runs with an empty disk, and waits for its cluster.
     pub(super) is_blank: bool,
     /// The node that had its name before, on another disk. Until that one is declared lost, the cluster does not let this one in.
@@ -97,12 +147,21 @@ pub(super) struct Pod {
 pub(super) struct Cluster {
     pub(super) status: Status,
     pub(super) nodes: Vec<Node>,
+    /// The data of each node that has answered, by its name. They are asked only if disks may shrink.
+    pub(super) live_bytes: BTreeMap<String, u64>,
 }
 
 impl Cluster {
     /// Asks its nodes.
     pub(super) async fn of(client: &Client) -> Result<Self, Error> {
-        Ok(Self { status: client.status().await?, nodes: client.nodes().await?.nodes })
+        let (status, nodes) = (client.status().await?, client.nodes().await?.nodes);
+        Ok(Self { status, nodes, live_bytes: BTreeMap::new() })
+    }
+
+    /// Asks them how much data they have. Those of earlier releases do not say.
+    pub(super) async fn measure(&mut self, client: &Client) {
+        let nodes = client.storage().await.map(|it| it.nodes).unwrap_or_default().into_iter();
+        self.live_bytes = nodes.filter_map(|it| Some((it.name, it.store?.live_bytes))).collect();
     }
 
     /// Whether most voters of the catalog are reached.
@@ -123,6 +182,7 @@ impl From<StatefulSet> for Set {
         let since = set.metadata.creation_timestamp.as_ref().map(|since| since.0);
         let claim = set.spec.volume_claim_templates.iter().flatten().next();
         let disk = claim.map(requested_size).unwrap_or_default();
+        let class = claim.and_then(|it| it.spec.as_ref()?.storage_class_name.clone());
         let status = set.status.unwrap_or_default();
         let is_current = status.observed_generation == generation;
         Self {
@@ -130,6 +190,7 @@ impl From<StatefulSet> for Set {
             replicas: set.spec.replicas.unwrap_or(1),
             revision: status.update_revision.filter(|_| is_current),
             disk,
+            class,
             is_deleted,
             since,
         }
@@ -142,6 +203,7 @@ impl From<v1::Pod> for Pod {
         let uid = pod.uid().unwrap_or_default();
         let revision = pod.labels().get("controller-revision-hash").cloned();
         let is_deleted = pod.metadata.deletion_timestamp.is_some();
+        let created = pod.metadata.creation_timestamp.as_ref();
         let status = pod.status.unwrap_or_default();
         let conditions = status.conditions.unwrap_or_default();
         let is = |kind: &str, state: &str| {
@@ -152,16 +214,20 @@ impl From<v1::Pod> for Pod {
         let containers = [&status.init_container_statuses, &status.container_statuses];
         let waits = containers.into_iter().flatten().flatten().find_map(waits);
         let unready = is("Ready", "False").and_then(|it| it.last_transition_time.as_ref());
-        let unready = unready.map(|since| Timestamp::now().duration_since(since.0));
+        let age = |since: &Time| Timestamp::now().duration_since(since.0);
+        let is_ready = is("Ready", "True").is_some() && !is_deleted;
         Self {
             name,
             uid,
             revision,
-            is_ready: is("Ready", "True").is_some() && !is_deleted,
+            is_ready,
             is_deleted,
             trouble: unscheduled.or(waits),
             is_damaged: status.container_statuses.iter().flatten().any(is_damaged),
-            is_stuck: unready.is_some_and(|time| time >= STUCK) && !is_deleted,
+            is_stuck: unready.is_some_and(|since| age(since) >= STUCK) && !is_deleted,
+            is_overdue: !is_ready && unready.or(created).is_some_and(|since| age(since) >= OVERDUE),
+            crashes: status.container_statuses.iter().flatten().any(crashes),
+            standing: Standing::Unknown,
             is_blank: false,
             namesake: None,
         }
@@ -178,12 +244,19 @@ impl Pod {
             || waits.contains(identity::FORMED)
             || waits.starts_with(Membership::JOINING);
         self.namesake = membership.namesake;
+        self.standing =
+            if waits == Membership::FENCED { Standing::Fenced } else { Standing::Unfenced };
     }
 }
 
 fn lasts(condition: &PodCondition) -> bool {
     let since = condition.last_transition_time.as_ref();
     since.is_none_or(|since| Timestamp::now().duration_since(since.0) >= MOMENT)
+}
+
+fn crashes(container: &ContainerStatus) -> bool {
+    let runs = container.state.as_ref().is_some_and(|it| it.running.is_some());
+    container.name == "node" && container.restart_count > 0 && !runs
 }
 
 /// Whether the node has ended for damage twice in a row. After the first time, the next start may repair it.
@@ -220,6 +293,7 @@ impl Disk {
         let capacity = claim.status.as_ref().and_then(|it| it.capacity.as_ref()?.get(STORAGE));
         Some(Self {
             node: claim.name_any().strip_prefix("data-")?.to_owned(),
+            uid: claim.uid().unwrap_or_default(),
             requested: requested_size(claim),
             class: claim.spec.as_ref().and_then(|spec| spec.storage_class_name.clone()),
             volume: claim.spec.as_ref().and_then(|spec| spec.volume_name.clone()),

@@ -5,25 +5,28 @@
 //!
 //! - A node is stopped for good only if the cluster reports that it holds nothing, and three others serve.
 //! - A node is restarted only if it does not run anyway, or if all others run and no partition lacks a replica on them.
-//! - A disk is deleted only if the cluster has forgotten its node, and if a new node needs the place or the pool says so.
+//! - A disk is deleted only if its node holds nothing, and if a new node needs the place or the pool says so.
 //! - A node is declared lost only if its disk is gone, and only one node at a time.
 //! - A disk whose claim is deleted stays until all its data is on other disks, too.
 
 use stator_admin::api::{Command, Node, NodeState, SetState};
 
 use super::lost;
-use super::observed::{Cluster, Observed};
+use super::observed::{Cluster, Move, Observed};
 use crate::identity::Identity;
 use crate::key_secrets;
 use crate::kinds::{NodePool, NodePoolSpec, Reason, Verdict, WhenScaled, is_ready};
 use crate::layout::{self, Set};
 
 mod disks;
+mod fence;
+mod growth;
 mod level;
+mod moves;
 mod replaced;
 mod restart;
+mod room;
 mod size;
-mod storage;
 #[cfg(test)]
 pub(super) mod tests;
 
@@ -39,6 +42,8 @@ pub(super) struct Plan {
     pub(super) sizes: Vec<i32>,
     pub(super) actions: Vec<PoolAction>,
     pub(super) verdict: Verdict,
+    /// It is noted before anything is done.
+    pub(super) under_way: Option<Move>,
 }
 
 /// What the operator does besides writing the objects of the pool.
@@ -50,7 +55,7 @@ pub(super) enum PoolAction {
     Restart { pod: String, uid: String, runs: bool },
     /// Take the finalizer off the claim of a disk, which is deleted then.
     ReleaseClaim { node: String },
-    /// Delete the disk of a node that the cluster has forgotten.
+    /// Delete the disk of a node that holds nothing.
     DeleteDisk { node: String },
     /// Delete a claim that never got a disk.
     DeleteUnusedClaim { node: String },
@@ -67,6 +72,12 @@ impl PoolAction {
 }
 
 impl Plan {
+    /// None of so many sets has a node.
+    pub(super) fn stopped(sets: usize, verdict: Verdict, observed: &Observed) -> Self {
+        let under_way = observed.asked.under_way;
+        Self { sizes: vec![0; sets], actions: Vec::new(), verdict, under_way }
+    }
+
     /// Stops no node while the Secret of a disk key is missing. Those that run may have the last copy of the key.
     pub(super) fn lack_key(&mut self, secret: &str) {
         self.actions.retain(|it| !it.stops_a_node());
@@ -101,19 +112,28 @@ pub(super) fn next(
 }
 
 /// Decides from the nodes alone.
-pub(super) fn plan(Wanted { sets: wanted, spec }: Wanted<'_>, observed: &Observed) -> Plan {
+pub(super) fn plan(pool: Wanted<'_>, observed: &Observed) -> Plan {
+    let spec = pool.spec;
     if spec.suspend == Some(true) {
-        return suspend(wanted, observed);
+        return suspend(pool.sets, observed);
     }
-    let sized = size::sizes(wanted, observed);
-    let mut actions = sized.actions;
-    if spec.storage.when_scaled == Some(WhenScaled::Delete) {
+    let moves = moves::next(pool, observed);
+    let (wanted, mut actions) = (&moves.sets, moves.actions);
+    let sized = size::sizes(wanted, &moves.drained, observed);
+    actions.extend(sized.actions);
+    if spec.storage.when_scaled == Some(WhenScaled::Delete) || moves.under_way.is_some() {
         actions.extend(size::surplus(wanted, observed));
     }
     actions.extend(replaced::actions(observed));
     let disks = disks::next(observed);
     actions.extend(disks.actions);
-    let verdict = disks.verdict.or(sized.verdict).or_else(|| starting(wanted, observed));
+    actions.extend(fence::actions(observed));
+    let verdict = fence::verdict(observed)
+        .or(disks.verdict)
+        .or(sized.verdict)
+        .or_else(|| starting(wanted, observed).filter(|it| it.reason == Reason::NodeCannotRun))
+        .or(moves.verdict)
+        .or_else(|| starting(wanted, observed));
     // One thing after the other: nodes are restarted only once all of them serve.
     let restarted = restart::next(wanted, observed, verdict.is_none());
     actions.extend(restarted.actions);
@@ -128,15 +148,27 @@ pub(super) fn plan(Wanted { sets: wanted, spec }: Wanted<'_>, observed: &Observe
         node: "the cluster".to_owned(),
         command: Command::SetThroughput(mode),
     }));
-    let grown = storage::grow(&spec.storage.size.0, observed);
+    let grown = growth::grow(&spec.storage.size.0, &moves.unwanted, observed);
     actions.extend(grown.actions);
     let verdict = verdict
+        .or(moves.obstacle)
         .or(grown.verdict)
         .or_else(|| cluster.and_then(full))
         .or_else(|| cluster.and_then(slow));
     let count: i32 = wanted.iter().map(|set| set.replicas).sum();
     let ready = || Verdict::ready(Reason::NodesReady, format!("{count} nodes serve"));
-    Plan { sizes: sized.sizes, actions, verdict: verdict.unwrap_or_else(ready) }
+    let verdict = verdict.unwrap_or_else(ready);
+    Plan { sizes: sized.sizes, actions: distinct(actions), verdict, under_way: moves.under_way }
+}
+
+/// Two decisions may ask for the same.
+fn distinct(actions: Vec<PoolAction>) -> Vec<PoolAction> {
+    actions.into_iter().fold(Vec::new(), |mut all, action| {
+        if !all.contains(&action) {
+            all.push(action);
+        }
+        all
+    })
 }
 
 /// Stops all nodes. Their disks stay, and with them all data.
@@ -145,7 +177,7 @@ fn suspend(wanted: &[Set], observed: &Observed) -> Plan {
         0 => Verdict::ready(Reason::Suspended, "no node runs, as suspend says; their disks stay"),
         pods => Verdict::reconciling(Reason::Suspended, format!("nodes that still run: {pods}")),
     };
-    Plan { sizes: vec![0; wanted.len()], actions: Vec::new(), verdict }
+    Plan::stopped(wanted.len(), verdict, observed)
 }
 
 /// What a command does to a node, for an Event.
@@ -187,9 +219,11 @@ fn starting(wanted: &[Set], observed: &Observed) -> Option<Verdict> {
                 format!("{text}; {unable}"),
             ));
         }
-        return Some(match cannot_run(observed) {
+        let is_overdue = observed.pods.iter().any(|pod| pod.is_overdue && pod.trouble.is_some());
+        return Some(match cannot_run(observed).map(|why| format!("{text}; {why}")) {
             None => Verdict::reconciling(Reason::NodesStarting, text),
-            Some(why) => Verdict::reconciling(Reason::NodeCannotRun, format!("{text}; {why}")),
+            Some(text) if is_overdue => Verdict::stalled(Reason::NodeCannotRun, text),
+            Some(text) => Verdict::reconciling(Reason::NodeCannotRun, text),
         });
     }
     let text = "no node answers the operator yet";

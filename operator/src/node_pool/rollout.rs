@@ -2,12 +2,13 @@
 //!
 //! Each cluster [notes](super::notes) the settings that it runs with, and keeps them until no other cluster is upgrading. It is upgrading
 //! until all its nodes serve with the new ones. So one that fails stops all others, and the next operator goes on where this one was.
-//! Changes of a pool itself never wait.
+//! A pool with a [`window`] also waits for that. Changes of a pool itself never wait.
 
 use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::ListParams;
 use serde::{Deserialize, Serialize};
@@ -17,6 +18,7 @@ use tokio::time::Instant;
 
 use super::notes::{self, Notes};
 use super::observed::Observed;
+use super::window;
 use crate::annotations::is_paused;
 use crate::cli::Cli;
 use crate::context::Context;
@@ -52,8 +54,10 @@ pub(crate) struct Rollout {
 /// What a cluster runs with now.
 pub(super) struct Turn {
     pub(super) defaults: Defaults,
-    /// The namespace whose cluster it waits for.
+    /// Until when it keeps them, in words.
     waits_for: Option<String>,
+    /// What is wrong with its window.
+    mistake: Option<String>,
 }
 
 impl Rollout {
@@ -104,10 +108,19 @@ pub(super) async fn turn(
         None => found_in_objects(namespace, observed, context).await?,
     };
     let needs_turn = before.restart_for(wanted, pool) && notes.get(notes::UPGRADING).is_none();
-    let waits_for = if needs_turn { begin(namespace, notes, context).await? } else { None };
+    let window = pool.spec.upgrade_window.as_ref();
+    let closed = window.map_or(Ok(None), |it| window::next(it, Timestamp::now()));
+    let waits_for = match &closed {
+        _ if !needs_turn => None,
+        Err(_) => Some("once upgradeWindow is corrected".to_owned()),
+        Ok(Some(opens)) => Some(format!("in the window that opens at {opens}")),
+        Ok(None) => begin(namespace, notes, context).await?.map(|other| {
+            format!("after those of the namespace {other}: if that lasts, see its NodePool")
+        }),
+    };
     let defaults = if waits_for.is_some() { before } else { wanted.clone() };
     notes.set((notes::DEFAULTS, Some(&json!(defaults).to_string())), namespace, context).await?;
-    Ok(Turn { defaults, waits_for })
+    Ok(Turn { defaults, waits_for, mistake: closed.err() })
 }
 
 /// Lets the next cluster begin, if the plan for this one has found all nodes up to date and serving.
@@ -117,7 +130,7 @@ pub(super) async fn end(
     notes: &mut Notes,
     context: &Context,
 ) -> Result<(), Error> {
-    let of_disks = [Reason::DisksGrowing, Reason::DisksFull];
+    let of_disks = [Reason::DisksGrowing, Reason::DisksFull, Reason::DisksTooSmall];
     if planned.phase == Phase::Ready || of_disks.contains(&planned.reason) {
         notes.set((notes::UPGRADING, None), namespace, context).await?;
     }
@@ -127,15 +140,15 @@ pub(super) async fn end(
 impl Turn {
     /// Says so if a cluster that is well has to wait.
     pub(super) fn explain(&self, verdict: Verdict) -> Verdict {
-        let Some(other) = self.waits_for.as_ref().filter(|_| verdict.reason == Reason::NodesReady)
-        else {
-            return verdict;
-        };
-        let text = format!(
-            "{}, and are upgraded after those of the namespace {other}: if that lasts, see its NodePool",
-            verdict.message
-        );
-        Verdict::ready(Reason::UpgradeQueued, text)
+        match (&self.mistake, &self.waits_for) {
+            _ if verdict.reason != Reason::NodesReady => verdict,
+            (Some(mistake), _) => Verdict::stalled(Reason::InvalidSpec, mistake),
+            (None, Some(when)) => {
+                let text = format!("{}, and are upgraded {when}", verdict.message);
+                Verdict::ready(Reason::UpgradeQueued, text)
+            }
+            (None, None) => verdict,
+        }
     }
 }
 

@@ -28,13 +28,19 @@ pub(super) fn no_cluster(other: Option<String>) -> Verdict {
 }
 
 /// How the list of tables that belong to no object begins.
-pub(super) const RETAINED: &str = "; tables without an object: ";
+const RETAINED: &str = "; tables without an object: ";
 
-/// What the message of a pool that is Ready ends with.
+/// What the message of a pool that is Ready says about such tables.
 pub(super) fn retained(tables: &[Table]) -> String {
     let retained = tables.iter().filter(|it| it.owner == Owner::Retained);
     let names: Vec<&str> = retained.map(|it| &*it.name).collect();
     if names.is_empty() { String::new() } else { format!("{RETAINED}{}", names.join(", ")) }
+}
+
+/// That part of a message. A risk may follow it.
+pub(super) fn retained_in(message: &str) -> String {
+    let names = message.split_once(RETAINED).and_then(|(_, rest)| rest.split(';').next());
+    names.map(|names| format!("{RETAINED}{names}")).unwrap_or_default()
 }
 
 /// Takes over what there is of the cluster. What is not known now stays as it was.
@@ -55,4 +61,18 @@ pub(super) fn describe(
     status.storage_size = smallest.cloned().or_else(|| status.storage_size.take());
     status.selector = Some(objects::selector_text());
     status.endpoint = Some(endpoint);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn retained_tables_are_found_in_a_message_whatever_follows_them() {
+        for risk in ["", "; they ask for no memory"] {
+            let named = format!("{RETAINED}a, b");
+            assert_eq!(retained_in(&format!("3 nodes serve{named}{risk}")), named);
+            assert_eq!(retained_in(&format!("3 nodes serve{risk}")), "");
+        }
+    }
 }

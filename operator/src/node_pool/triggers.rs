@@ -74,7 +74,9 @@ async fn is_outdated(pool: &NodePool, scope: &Scope) -> Option<bool> {
     if let Some(trouble) = plan::trouble(&Cluster::of(&cluster.client).await.ok()?) {
         return Some(ready.reason != trouble.reason.name());
     }
-    let shown = ready.message.find(status::RETAINED).and_then(|at| ready.message.get(at..));
     let retained = status::retained(&cluster.tables().await.ok()?);
-    Some(ready.reason != Reason::NodesReady.name() || shown.unwrap_or_default() != retained)
+    Some(
+        ready.reason != Reason::NodesReady.name()
+            || status::retained_in(&ready.message) != retained,
+    )
 }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::clients::{ACCESS_KEY, ACCESS_KEY_ID, CLIENT_AUTHORITY, SECRET_ACCESS_KEY};
 use super::nodes::{pod_security, restricted};
-use super::{Object, Platform, RENDERED, without_nulls};
+use super::{Object, Platform, RENDERED, merge, without_nulls};
 use crate::kinds::{Migration, MigrationSide, NodePool};
 use crate::quantity;
 
@@ -59,6 +59,7 @@ pub(crate) fn pod(
         arguments.extend(side.role_arn.iter().map(|it| format!("--{flag}-role={it}")));
         variables.extend(credentials(&flag.to_uppercase(), &side));
     }
+    variables.extend(spec.env.iter().flatten().map(|it| json!(it)));
     arguments.push("--".to_owned());
     arguments.extend_from_slice(&spec.tables);
     let container = json!({
@@ -67,6 +68,7 @@ pub(crate) fn pod(
         "command": ["/stator", "migrate", "run"],
         "args": arguments,
         "env": variables,
+        "envFrom": spec.env_from,
         "ports": [{"name": "metrics", "containerPort": PORT}],
         "resources": spec.resources.as_ref().map_or_else(|| json!({"requests": {"cpu": "100m", "memory": "256Mi"}}), |it| json!(it)),
         "securityContext": restricted(),
@@ -74,14 +76,24 @@ pub(crate) fn pod(
         "volumeMounts": [{"name": "state", "mountPath": "/data"}],
     });
     let template = json!(pool.map(|it| &it.spec.template));
+    let pull_secrets = spec.image_pull_secrets.as_ref().map(|it| json!(it));
+    let mut metadata = json!(spec.pod_metadata.clone().unwrap_or_default());
+    merge(
+        &mut metadata,
+        json!({"labels": labels(), "ownerReferences": [migration.controller_owner_ref(&())]}),
+    );
     let fields = json!({
-        "metadata": {"labels": labels(), "ownerReferences": [migration.controller_owner_ref(&())]},
+        "metadata": metadata,
         "spec": {
             "restartPolicy": "OnFailure",
             "serviceAccountName": spec.service_account_name,
             "automountServiceAccountToken": false,
             "enableServiceLinks": false,
-            "imagePullSecrets": template.pointer("/spec/imagePullSecrets"),
+            "imagePullSecrets": pull_secrets.as_ref().or(template.pointer("/spec/imagePullSecrets")),
+            "nodeSelector": spec.node_selector,
+            "tolerations": spec.tolerations,
+            "affinity": spec.affinity,
+            "priorityClassName": spec.priority_class_name,
             "securityContext": pod_security(platform),
             "containers": [container],
             "volumes": [{"name": "state", "persistentVolumeClaim": {"claimName": name}}],
@@ -138,9 +150,9 @@ fn credentials(prefix: &str, side: &MigrationSide) -> Vec<Value> {
     variables
 }
 
-/// Whether a pod was made from this object. Pods cannot be changed, only replaced.
-pub(crate) fn is_current(pod: &Pod, wanted: &Object) -> bool {
+/// Whether a pod or a claim was made from this object. They cannot be changed, only replaced.
+pub(crate) fn is_current(there: &impl ResourceExt, wanted: &Object) -> bool {
     let hash =
         wanted.value.pointer("/metadata/annotations").and_then(|it| it.get(RENDERED)?.as_str());
-    pod.annotations().get(RENDERED).map(String::as_str) == hash
+    there.annotations().get(RENDERED).map(String::as_str) == hash
 }

@@ -76,8 +76,10 @@ region: {region}
 }
 
 /// The configuration of the nodes of a set.
-pub(crate) fn config(frame: Frame<'_>, set: &Set, region: &str) -> Object {
-    let text = node_yaml(frame, set, region, &frame.identity.configured_nodes());
+pub(crate) fn config(frame: Frame<'_>, set: &Set, region: &str, fenced: Option<&str>) -> Object {
+    let mut text = node_yaml(frame, set, region, &frame.identity.configured_nodes());
+    // The template of pods does not depend on it, so no other node restarts.
+    text.extend(fenced.map(|node| format!("fenced: {}\n", json!([node]))));
     Object::owned::<ConfigMap>(frame, &set.name, json!({"data": {"node.yaml": text}}))
 }
 
@@ -102,20 +104,35 @@ pub(crate) fn certificates(
     Object::owned::<Secret>(frame, &set.name, fields)
 }
 
-/// The nodes of a set, as many as `replicas` says. New ones get a disk of the size `disk`.
+/// How a StatefulSet is now, on the way to what its pool says.
+#[derive(Clone, Copy)]
+pub(crate) struct Nodes<'a> {
+    pub(crate) replicas: i32,
+    /// The size of new disks.
+    pub(crate) disk: &'a str,
+    /// Their StorageClass.
+    pub(crate) class: Option<&'a str>,
+    /// An annotation of pods, and its value.
+    pub(crate) restart_mark: Option<(&'a str, &'a str)>,
+}
+
+/// The nodes of a set.
 pub(crate) fn stateful_set(
     frame: Frame<'_>,
     set: &Set,
-    (replicas, disk): (i32, &str),
+    Nodes { replicas, disk, class, restart_mark }: Nodes<'_>,
     image: &str,
     region: &str,
 ) -> Object {
-    let spec = &frame.pool.spec;
+    let mut template = pod_template(frame, set, image, region);
+    if let Some((annotation, value)) = restart_mark {
+        merge(&mut template, json!({"metadata": {"annotations": {annotation: value}}}));
+    }
     let mut claim = json!({
         "accessModes": ["ReadWriteOnce"],
         "resources": {"requests": {"storage": disk}},
     });
-    if let Some(class) = &spec.storage.storage_class_name {
+    if let Some(class) = class {
         merge(&mut claim, json!({"storageClassName": class}));
     }
     let fields = json!({"spec": {
@@ -125,7 +142,7 @@ pub(crate) fn stateful_set(
         // The operator restarts pods itself, when the cluster can do without one.
         "updateStrategy": {"type": "OnDelete"},
         "selector": {"matchLabels": selector(Some(set))},
-        "template": pod_template(frame, set, image, region),
+        "template": template,
         "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}],
     }});
     Object::owned::<StatefulSet>(frame, &set.name, fields)

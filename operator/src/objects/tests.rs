@@ -31,6 +31,20 @@ fn frame<'a>(pool: &'a NodePool, identity: &'a Identity) -> Frame<'a> {
     }
 }
 
+fn nodes_with(replicas: i32, disk: &str) -> Nodes<'_> {
+    Nodes { replicas, disk, class: None, restart_mark: None }
+}
+
+#[test]
+fn a_restart_makes_a_set_outdated_and_not_edited() {
+    let hash = |restart_mark| {
+        let nodes = Nodes { restart_mark, ..nodes_with(3, "1Gi") };
+        let set = render(json!({}), |frame, set| stateful_set(frame, set, nodes, "node", "eu"));
+        set.value["metadata"]["annotations"][RENDERED].clone()
+    };
+    assert_ne!(hash(None), hash(Some(("stator.dev/restart", "1"))));
+}
+
 /// What `make` makes for the first set of a pool with these fields.
 fn render<T>(fields: Value, make: impl FnOnce(Frame<'_>, &Set) -> T) -> T {
     let mut pool = json!({"replicas": 3, "storage": {"size": "1Gi"}});
@@ -61,9 +75,9 @@ fn objects() -> Vec<Object> {
         identity(&cluster),
         authority(&ca, json!({})),
         key("us-east-1", "secret"),
-        config(frame, set, "us-east-1"),
+        config(frame, set, "us-east-1", None),
         certificates(frame, set, ca.certificate(), &leaves, today),
-        stateful_set(frame, set, (1, "1024Mi"), "stator.dev/node:1", "us-east-1"),
+        stateful_set(frame, set, nodes_with(1, "1024Mi"), "stator.dev/node:1", "us-east-1"),
     ]);
     all
 }
@@ -179,7 +193,7 @@ fn with_ipv6_no_port_is_of_ipv4_alone() {
     let fields = json!({"clientTls": {}, "regionService": {"type": "ClusterIP"}});
     let (config, service) = render(fields, |frame, set| {
         let frame = Frame { has_ipv6: true, ..frame };
-        (config(frame, set, "eu").value.to_string(), network(frame).remove(0).value)
+        (config(frame, set, "eu", None).value.to_string(), network(frame).remove(0).value)
     });
     assert_eq!((config.matches("[::]:").count(), config.contains("0.0.0.0")), (5, false));
     assert_eq!(service["spec"]["ipFamilyPolicy"], "PreferDualStack");
@@ -286,8 +300,8 @@ fn a_narrow_policy_lets_in_the_listed_peers_the_nodes_and_the_operator() {
 fn only_a_pool_with_a_service_for_regions_has_their_port() {
     let rendered = |fields: &Value| {
         render(fields.clone(), |frame, set| {
-            let nodes = stateful_set(frame, set, (3, "1Gi"), "localhost/node:1", "eu");
-            [config(frame, set, "eu"), nodes, ingress::policy(frame)].map(|it| it.value)
+            let nodes = stateful_set(frame, set, nodes_with(3, "1Gi"), "localhost/node:1", "eu");
+            [config(frame, set, "eu", None), nodes, ingress::policy(frame)].map(|it| it.value)
         })
     };
     assert!(!json!(rendered(&json!({}))).to_string().contains("regions"));

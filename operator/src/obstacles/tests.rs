@@ -145,11 +145,14 @@ fn a_second_budget_for_the_same_pods_is_named() {
 }
 
 #[test]
-fn a_host_with_several_nodes_is_named() {
-    says(
-        Surroundings { pods: pods(&["one", "one", "one"]), ..Surroundings::default() },
-        &["3 of them on host one", "add hosts"],
-    );
+fn a_host_with_several_nodes_is_named_unless_they_share_no_partition() {
+    let surroundings =
+        Surroundings { pods: pods(&["one", "one", "one"]), ..Surroundings::default() };
+    let with = |zones: &[&str]| one_host(&layout::tests::spec(6, zones), &surroundings);
+    for zones in [&[][..], &["a", "b"]] {
+        assert!(with(zones).is_some_and(|it| it.starts_with("3 of them on host one")));
+    }
+    assert_eq!(with(&["a", "b", "c"]), None);
 }
 
 #[test]
@@ -159,17 +162,6 @@ fn nodes_that_ask_for_no_memory_are_reported() {
     let surroundings =
         Surroundings { pods: pods(&["one", "two", "three"]), ..Surroundings::default() };
     assert!(risk(&pool, &surroundings).is_some_and(|it| it.contains("resources.requests.memory")));
-}
-
-#[test]
-fn a_smaller_size_names_the_one_to_write() {
-    let status = |size: &str| NodePoolStatus {
-        storage_size: Some(size.to_owned()),
-        ..NodePoolStatus::default()
-    };
-    let text = shrinks(&pool().spec, &status("3Gi")).expect("2Gi are less");
-    assert!(text.ends_with("set storage.size to 3Gi"), "{text}");
-    assert_eq!(shrinks(&pool().spec, &status("2048Mi")), None);
 }
 
 #[test]

@@ -44,6 +44,7 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::NodesRestarting
         | Reason::NodesDraining
         | Reason::DisksGrowing
+        | Reason::DisksMoving
         | Reason::DisksReplaced
         | Reason::DiskDamaged
         | Reason::TriggerEnabling
@@ -78,6 +79,8 @@ fn expected(reason: Reason) -> (Phase, [&'static str; 2]) {
         | Reason::AnotherPool
         | Reason::DisksCannotGrow
         | Reason::DisksFull
+        | Reason::DisksTooSmall
+        | Reason::NodeFenced
         | Reason::DiskNotReplaced
         | Reason::DisksHeld
         | Reason::DisksLost

@@ -1,6 +1,8 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  annotations:
+    stator.dev/pruning-destroys: The access key, at once. The next object gets another.
   name: accesskeys.stator.dev
 spec:
   group: stator.dev

@@ -1,6 +1,10 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  annotations:
+    stator.dev/pruning-destroys: >-
+      The backup, after seven days in which the next object adopts it. One of a
+      schedule goes at once.
   name: backups.stator.dev
 spec:
   group: stator.dev

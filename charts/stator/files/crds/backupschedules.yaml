@@ -1,6 +1,8 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  annotations:
+    stator.dev/pruning-destroys: "Nothing: its Backups stay until their retention ends."
   name: backupschedules.stator.dev
 spec:
   group: stator.dev

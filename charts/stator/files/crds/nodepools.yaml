@@ -1,6 +1,8 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  annotations:
+    stator.dev/pruning-destroys: "Nothing: the nodes stop, and their disks stay for the next object."
   name: nodepools.stator.dev
 spec:
   group: stator.dev
@@ -229,87 +231,13 @@ spec:
                                   type: array
                                 limits:
                                   additionalProperties:
-                                    description: |-
-                                      Quantity is a fixed-point representation of a number. It provides convenient marshaling/unmarshaling in JSON and YAML, in addition to String() and AsInt64() accessors.
-
-                                      The serialization format is:
-
-                                      ``` <quantity>        ::= <signedNumber><suffix>
-
-                                      	(Note that <suffix> may be empty, from the "" case in <decimalSI>.)
-
-                                      <digit>           ::= 0 | 1 | ... | 9 <digits>          ::= <digit> | <digit><digits> <number>          ::= <digits> | <digits>.<digits> | <digits>. | .<digits> <sign>            ::= "+" | "-" <signedNumber>    ::= <number> | <sign><number> <suffix>          ::= <binarySI> | <decimalExponent> | <decimalSI> <binarySI>        ::= Ki | Mi | Gi | Ti | Pi | Ei
-
-                                      	(International System of units; See: http://physics.nist.gov/cuu/Units/binary.html)
-
-                                      <decimalSI>       ::= m | "" | k | M | G | T | P | E
-
-                                      	(Note that 1024 = 1Ki but 1000 = 1k; I didn't choose the capitalization.)
-
-                                      <decimalExponent> ::= "e" <signedNumber> | "E" <signedNumber> ```
-
-                                      No matter which of the three exponent forms is used, no quantity may represent a number greater than 2^63-1 in magnitude, nor may it have more than 3 decimal places. Numbers larger or more precise will be capped or rounded up. (E.g.: 0.1m will rounded up to 1m.) This may be extended in the future if we require larger or smaller quantities.
-
-                                      When a Quantity is parsed from a string, it will remember the type of suffix it had, and will use the same type again when it is serialized.
-
-                                      Before serializing, Quantity will be put in "canonical form". This means that Exponent/suffix will be adjusted up or down (with a corresponding increase or decrease in Mantissa) such that:
-
-                                      - No precision is lost - No fractional digits will be emitted - The exponent (or suffix) is as large as possible.
-
-                                      The sign will be omitted unless the number is negative.
-
-                                      Examples:
-
-                                      - 1.5 will be serialized as "1500m" - 1.5Gi will be serialized as "1536Mi"
-
-                                      Note that the quantity will NEVER be internally represented by a floating point number. That is the whole point of this exercise.
-
-                                      Non-canonical values will still parse as long as they are well formed, but will be re-emitted in their canonical form. (So always use canonical form, or don't diff.)
-
-                                      This format is intended to make it difficult to use these numbers without writing some sort of special handling code in the hopes that that will cause implementors to also use a fixed point implementation.
-                                    x-kubernetes-int-or-string: true
+                                    pattern: ^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                    x-kubernetes-preserve-unknown-fields: true
                                   type: object
                                 requests:
                                   additionalProperties:
-                                    description: |-
-                                      Quantity is a fixed-point representation of a number. It provides convenient marshaling/unmarshaling in JSON and YAML, in addition to String() and AsInt64() accessors.
-
-                                      The serialization format is:
-
-                                      ``` <quantity>        ::= <signedNumber><suffix>
-
-                                      	(Note that <suffix> may be empty, from the "" case in <decimalSI>.)
-
-                                      <digit>           ::= 0 | 1 | ... | 9 <digits>          ::= <digit> | <digit><digits> <number>          ::= <digits> | <digits>.<digits> | <digits>. | .<digits> <sign>            ::= "+" | "-" <signedNumber>    ::= <number> | <sign><number> <suffix>          ::= <binarySI> | <decimalExponent> | <decimalSI> <binarySI>        ::= Ki | Mi | Gi | Ti | Pi | Ei
-
-                                      	(International System of units; See: http://physics.nist.gov/cuu/Units/binary.html)
-
-                                      <decimalSI>       ::= m | "" | k | M | G | T | P | E
-
-                                      	(Note that 1024 = 1Ki but 1000 = 1k; I didn't choose the capitalization.)
-
-                                      <decimalExponent> ::= "e" <signedNumber> | "E" <signedNumber> ```
-
-                                      No matter which of the three exponent forms is used, no quantity may represent a number greater than 2^63-1 in magnitude, nor may it have more than 3 decimal places. Numbers larger or more precise will be capped or rounded up. (E.g.: 0.1m will rounded up to 1m.) This may be extended in the future if we require larger or smaller quantities.
-
-                                      When a Quantity is parsed from a string, it will remember the type of suffix it had, and will use the same type again when it is serialized.
-
-                                      Before serializing, Quantity will be put in "canonical form". This means that Exponent/suffix will be adjusted up or down (with a corresponding increase or decrease in Mantissa) such that:
-
-                                      - No precision is lost - No fractional digits will be emitted - The exponent (or suffix) is as large as possible.
-
-                                      The sign will be omitted unless the number is negative.
-
-                                      Examples:
-
-                                      - 1.5 will be serialized as "1500m" - 1.5Gi will be serialized as "1536Mi"
-
-                                      Note that the quantity will NEVER be internally represented by a floating point number. That is the whole point of this exercise.
-
-                                      Non-canonical values will still parse as long as they are well formed, but will be re-emitted in their canonical form. (So always use canonical form, or don't diff.)
-
-                                      This format is intended to make it difficult to use these numbers without writing some sort of special handling code in the hopes that that will cause implementors to also use a fixed point implementation.
-                                    x-kubernetes-int-or-string: true
+                                    pattern: ^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                    x-kubernetes-preserve-unknown-fields: true
                                   type: object
                               type: object
                             secretName:
@@ -737,88 +665,14 @@ spec:
                     type: array
                   limits:
                     additionalProperties:
-                      description: |-
-                        Quantity is a fixed-point representation of a number. It provides convenient marshaling/unmarshaling in JSON and YAML, in addition to String() and AsInt64() accessors.
-
-                        The serialization format is:
-
-                        ``` <quantity>        ::= <signedNumber><suffix>
-
-                        	(Note that <suffix> may be empty, from the "" case in <decimalSI>.)
-
-                        <digit>           ::= 0 | 1 | ... | 9 <digits>          ::= <digit> | <digit><digits> <number>          ::= <digits> | <digits>.<digits> | <digits>. | .<digits> <sign>            ::= "+" | "-" <signedNumber>    ::= <number> | <sign><number> <suffix>          ::= <binarySI> | <decimalExponent> | <decimalSI> <binarySI>        ::= Ki | Mi | Gi | Ti | Pi | Ei
-
-                        	(International System of units; See: http://physics.nist.gov/cuu/Units/binary.html)
-
-                        <decimalSI>       ::= m | "" | k | M | G | T | P | E
-
-                        	(Note that 1024 = 1Ki but 1000 = 1k; I didn't choose the capitalization.)
-
-                        <decimalExponent> ::= "e" <signedNumber> | "E" <signedNumber> ```
-
-                        No matter which of the three exponent forms is used, no quantity may represent a number greater than 2^63-1 in magnitude, nor may it have more than 3 decimal places. Numbers larger or more precise will be capped or rounded up. (E.g.: 0.1m will rounded up to 1m.) This may be extended in the future if we require larger or smaller quantities.
-
-                        When a Quantity is parsed from a string, it will remember the type of suffix it had, and will use the same type again when it is serialized.
-
-                        Before serializing, Quantity will be put in "canonical form". This means that Exponent/suffix will be adjusted up or down (with a corresponding increase or decrease in Mantissa) such that:
-
-                        - No precision is lost - No fractional digits will be emitted - The exponent (or suffix) is as large as possible.
-
-                        The sign will be omitted unless the number is negative.
-
-                        Examples:
-
-                        - 1.5 will be serialized as "1500m" - 1.5Gi will be serialized as "1536Mi"
-
-                        Note that the quantity will NEVER be internally represented by a floating point number. That is the whole point of this exercise.
-
-                        Non-canonical values will still parse as long as they are well formed, but will be re-emitted in their canonical form. (So always use canonical form, or don't diff.)
-
-                        This format is intended to make it difficult to use these numbers without writing some sort of special handling code in the hopes that that will cause implementors to also use a fixed point implementation.
-                      x-kubernetes-int-or-string: true
+                      pattern: ^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                      x-kubernetes-preserve-unknown-fields: true
                     description: "Limits describes the maximum amount of compute resources allowed. More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/"
                     type: object
                   requests:
                     additionalProperties:
-                      description: |-
-                        Quantity is a fixed-point representation of a number. It provides convenient marshaling/unmarshaling in JSON and YAML, in addition to String() and AsInt64() accessors.
-
-                        The serialization format is:
-
-                        ``` <quantity>        ::= <signedNumber><suffix>
-
-                        	(Note that <suffix> may be empty, from the "" case in <decimalSI>.)
-
-                        <digit>           ::= 0 | 1 | ... | 9 <digits>          ::= <digit> | <digit><digits> <number>          ::= <digits> | <digits>.<digits> | <digits>. | .<digits> <sign>            ::= "+" | "-" <signedNumber>    ::= <number> | <sign><number> <suffix>          ::= <binarySI> | <decimalExponent> | <decimalSI> <binarySI>        ::= Ki | Mi | Gi | Ti | Pi | Ei
-
-                        	(International System of units; See: http://physics.nist.gov/cuu/Units/binary.html)
-
-                        <decimalSI>       ::= m | "" | k | M | G | T | P | E
-
-                        	(Note that 1024 = 1Ki but 1000 = 1k; I didn't choose the capitalization.)
-
-                        <decimalExponent> ::= "e" <signedNumber> | "E" <signedNumber> ```
-
-                        No matter which of the three exponent forms is used, no quantity may represent a number greater than 2^63-1 in magnitude, nor may it have more than 3 decimal places. Numbers larger or more precise will be capped or rounded up. (E.g.: 0.1m will rounded up to 1m.) This may be extended in the future if we require larger or smaller quantities.
-
-                        When a Quantity is parsed from a string, it will remember the type of suffix it had, and will use the same type again when it is serialized.
-
-                        Before serializing, Quantity will be put in "canonical form". This means that Exponent/suffix will be adjusted up or down (with a corresponding increase or decrease in Mantissa) such that:
-
-                        - No precision is lost - No fractional digits will be emitted - The exponent (or suffix) is as large as possible.
-
-                        The sign will be omitted unless the number is negative.
-
-                        Examples:
-
-                        - 1.5 will be serialized as "1500m" - 1.5Gi will be serialized as "1536Mi"
-
-                        Note that the quantity will NEVER be internally represented by a floating point number. That is the whole point of this exercise.
-
-                        Non-canonical values will still parse as long as they are well formed, but will be re-emitted in their canonical form. (So always use canonical form, or don't diff.)
-
-                        This format is intended to make it difficult to use these numbers without writing some sort of special handling code in the hopes that that will cause implementors to also use a fixed point implementation.
-                      x-kubernetes-int-or-string: true
+                      pattern: ^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                      x-kubernetes-preserve-unknown-fields: true
                     description: "Requests describes the minimum amount of compute resources required. If Requests is omitted for a container, it defaults to Limits if that is explicitly specified, otherwise to an implementation-defined value. Requests cannot exceed Limits. More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/"
                     type: object
                 type: object
@@ -850,13 +704,14 @@ spec:
                     type: object
                   size:
                     description: >-
-                      Its size, such as 100Gi. It can grow if the StorageClass allows that, but never
-                      shrink.
+                      Its size, such as 100Gi. It grows if the StorageClass allows that. With a
+                      smaller size, the data moves to new disks.
+                    pattern: ^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                     x-kubernetes-int-or-string: true
                   storageClassName:
                     description: >-
-                      Its StorageClass; the default one of the Kubernetes cluster if absent. Cannot
-                      be changed.
+                      Its StorageClass; the default one of the Kubernetes cluster if absent. With
+                      another name, the data moves to new disks.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -893,7 +748,7 @@ spec:
                       labels:
                         additionalProperties:
                           type: string
-                        description: Labels, except those that select nodes.
+                        description: Labels, except those by which the operator finds the pod.
                         maxProperties: 64
                         type: object
                     type: object
@@ -1850,87 +1705,13 @@ spec:
                                   type: array
                                 limits:
                                   additionalProperties:
-                                    description: |-
-                                      Quantity is a fixed-point representation of a number. It provides convenient marshaling/unmarshaling in JSON and YAML, in addition to String() and AsInt64() accessors.
-
-                                      The serialization format is:
-
-                                      ``` <quantity>        ::= <signedNumber><suffix>
-
-                                      	(Note that <suffix> may be empty, from the "" case in <decimalSI>.)
-
-                                      <digit>           ::= 0 | 1 | ... | 9 <digits>          ::= <digit> | <digit><digits> <number>          ::= <digits> | <digits>.<digits> | <digits>. | .<digits> <sign>            ::= "+" | "-" <signedNumber>    ::= <number> | <sign><number> <suffix>          ::= <binarySI> | <decimalExponent> | <decimalSI> <binarySI>        ::= Ki | Mi | Gi | Ti | Pi | Ei
-
-                                      	(International System of units; See: http://physics.nist.gov/cuu/Units/binary.html)
-
-                                      <decimalSI>       ::= m | "" | k | M | G | T | P | E
-
-                                      	(Note that 1024 = 1Ki but 1000 = 1k; I didn't choose the capitalization.)
-
-                                      <decimalExponent> ::= "e" <signedNumber> | "E" <signedNumber> ```
-
-                                      No matter which of the three exponent forms is used, no quantity may represent a number greater than 2^63-1 in magnitude, nor may it have more than 3 decimal places. Numbers larger or more precise will be capped or rounded up. (E.g.: 0.1m will rounded up to 1m.) This may be extended in the future if we require larger or smaller quantities.
-
-                                      When a Quantity is parsed from a string, it will remember the type of suffix it had, and will use the same type again when it is serialized.
-
-                                      Before serializing, Quantity will be put in "canonical form". This means that Exponent/suffix will be adjusted up or down (with a corresponding increase or decrease in Mantissa) such that:
-
-                                      - No precision is lost - No fractional digits will be emitted - The exponent (or suffix) is as large as possible.
-
-                                      The sign will be omitted unless the number is negative.
-
-                                      Examples:
-
-                                      - 1.5 will be serialized as "1500m" - 1.5Gi will be serialized as "1536Mi"
-
-                                      Note that the quantity will NEVER be internally represented by a floating point number. That is the whole point of this exercise.
-
-                                      Non-canonical values will still parse as long as they are well formed, but will be re-emitted in their canonical form. (So always use canonical form, or don't diff.)
-
-                                      This format is intended to make it difficult to use these numbers without writing some sort of special handling code in the hopes that that will cause implementors to also use a fixed point implementation.
-                                    x-kubernetes-int-or-string: true
+                                    pattern: ^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                    x-kubernetes-preserve-unknown-fields: true
                                   type: object
                                 requests:
                                   additionalProperties:
-                                    description: |-
-                                      Quantity is a fixed-point representation of a number. It provides convenient marshaling/unmarshaling in JSON and YAML, in addition to String() and AsInt64() accessors.
-
-                                      The serialization format is:
-
-                                      ``` <quantity>        ::= <signedNumber><suffix>
-
-                                      	(Note that <suffix> may be empty, from the "" case in <decimalSI>.)
-
-                                      <digit>           ::= 0 | 1 | ... | 9 <digits>          ::= <digit> | <digit><digits> <number>          ::= <digits> | <digits>.<digits> | <digits>. | .<digits> <sign>            ::= "+" | "-" <signedNumber>    ::= <number> | <sign><number> <suffix>          ::= <binarySI> | <decimalExponent> | <decimalSI> <binarySI>        ::= Ki | Mi | Gi | Ti | Pi | Ei
-
-                                      	(International System of units; See: http://physics.nist.gov/cuu/Units/binary.html)
-
-                                      <decimalSI>       ::= m | "" | k | M | G | T | P | E
-
-                                      	(Note that 1024 = 1Ki but 1000 = 1k; I didn't choose the capitalization.)
-
-                                      <decimalExponent> ::= "e" <signedNumber> | "E" <signedNumber> ```
-
-                                      No matter which of the three exponent forms is used, no quantity may represent a number greater than 2^63-1 in magnitude, nor may it have more than 3 decimal places. Numbers larger or more precise will be capped or rounded up. (E.g.: 0.1m will rounded up to 1m.) This may be extended in the future if we require larger or smaller quantities.
-
-                                      When a Quantity is parsed from a string, it will remember the type of suffix it had, and will use the same type again when it is serialized.
-
-                                      Before serializing, Quantity will be put in "canonical form". This means that Exponent/suffix will be adjusted up or down (with a corresponding increase or decrease in Mantissa) such that:
-
-                                      - No precision is lost - No fractional digits will be emitted - The exponent (or suffix) is as large as possible.
-
-                                      The sign will be omitted unless the number is negative.
-
-                                      Examples:
-
-                                      - 1.5 will be serialized as "1500m" - 1.5Gi will be serialized as "1536Mi"
-
-                                      Note that the quantity will NEVER be internally represented by a floating point number. That is the whole point of this exercise.
-
-                                      Non-canonical values will still parse as long as they are well formed, but will be re-emitted in their canonical form. (So always use canonical form, or don't diff.)
-
-                                      This format is intended to make it difficult to use these numbers without writing some sort of special handling code in the hopes that that will cause implementors to also use a fixed point implementation.
-                                    x-kubernetes-int-or-string: true
+                                    pattern: ^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                    x-kubernetes-preserve-unknown-fields: true
                                   type: object
                               type: object
                             restartPolicy:
@@ -2595,87 +2376,13 @@ spec:
                                   type: array
                                 limits:
                                   additionalProperties:
-                                    description: |-
-                                      Quantity is a fixed-point representation of a number. It provides convenient marshaling/unmarshaling in JSON and YAML, in addition to String() and AsInt64() accessors.
-
-                                      The serialization format is:
-
-                                      ``` <quantity>        ::= <signedNumber><suffix>
-
-                                      	(Note that <suffix> may be empty, from the "" case in <decimalSI>.)
-
-                                      <digit>           ::= 0 | 1 | ... | 9 <digits>          ::= <digit> | <digit><digits> <number>          ::= <digits> | <digits>.<digits> | <digits>. | .<digits> <sign>            ::= "+" | "-" <signedNumber>    ::= <number> | <sign><number> <suffix>          ::= <binarySI> | <decimalExponent> | <decimalSI> <binarySI>        ::= Ki | Mi | Gi | Ti | Pi | Ei
-
-                                      	(International System of units; See: http://physics.nist.gov/cuu/Units/binary.html)
-
-                                      <decimalSI>       ::= m | "" | k | M | G | T | P | E
-
-                                      	(Note that 1024 = 1Ki but 1000 = 1k; I didn't choose the capitalization.)
-
-                                      <decimalExponent> ::= "e" <signedNumber> | "E" <signedNumber> ```
-
-                                      No matter which of the three exponent forms is used, no quantity may represent a number greater than 2^63-1 in magnitude, nor may it have more than 3 decimal places. Numbers larger or more precise will be capped or rounded up. (E.g.: 0.1m will rounded up to 1m.) This may be extended in the future if we require larger or smaller quantities.
-
-                                      When a Quantity is parsed from a string, it will remember the type of suffix it had, and will use the same type again when it is serialized.
-
-                                      Before serializing, Quantity will be put in "canonical form". This means that Exponent/suffix will be adjusted up or down (with a corresponding increase or decrease in Mantissa) such that:
-
-                                      - No precision is lost - No fractional digits will be emitted - The exponent (or suffix) is as large as possible.
-
-                                      The sign will be omitted unless the number is negative.
-
-                                      Examples:
-
-                                      - 1.5 will be serialized as "1500m" - 1.5Gi will be serialized as "1536Mi"
-
-                                      Note that the quantity will NEVER be internally represented by a floating point number. That is the whole point of this exercise.
-
-                                      Non-canonical values will still parse as long as they are well formed, but will be re-emitted in their canonical form. (So always use canonical form, or don't diff.)
-
-                                      This format is intended to make it difficult to use these numbers without writing some sort of special handling code in the hopes that that will cause implementors to also use a fixed point implementation.
-                                    x-kubernetes-int-or-string: true
+                                    pattern: ^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                    x-kubernetes-preserve-unknown-fields: true
                                   type: object
                                 requests:
                                   additionalProperties:
-                                    description: |-
-                                      Quantity is a fixed-point representation of a number. It provides convenient marshaling/unmarshaling in JSON and YAML, in addition to String() and AsInt64() accessors.
-
-                                      The serialization format is:
-
-                                      ``` <quantity>        ::= <signedNumber><suffix>
-
-                                      	(Note that <suffix> may be empty, from the "" case in <decimalSI>.)
-
-                                      <digit>           ::= 0 | 1 | ... | 9 <digits>          ::= <digit> | <digit><digits> <number>          ::= <digits> | <digits>.<digits> | <digits>. | .<digits> <sign>            ::= "+" | "-" <signedNumber>    ::= <number> | <sign><number> <suffix>          ::= <binarySI> | <decimalExponent> | <decimalSI> <binarySI>        ::= Ki | Mi | Gi | Ti | Pi | Ei
-
-                                      	(International System of units; See: http://physics.nist.gov/cuu/Units/binary.html)
-
-                                      <decimalSI>       ::= m | "" | k | M | G | T | P | E
-
-                                      	(Note that 1024 = 1Ki but 1000 = 1k; I didn't choose the capitalization.)
-
-                                      <decimalExponent> ::= "e" <signedNumber> | "E" <signedNumber> ```
-
-                                      No matter which of the three exponent forms is used, no quantity may represent a number greater than 2^63-1 in magnitude, nor may it have more than 3 decimal places. Numbers larger or more precise will be capped or rounded up. (E.g.: 0.1m will rounded up to 1m.) This may be extended in the future if we require larger or smaller quantities.
-
-                                      When a Quantity is parsed from a string, it will remember the type of suffix it had, and will use the same type again when it is serialized.
-
-                                      Before serializing, Quantity will be put in "canonical form". This means that Exponent/suffix will be adjusted up or down (with a corresponding increase or decrease in Mantissa) such that:
-
-                                      - No precision is lost - No fractional digits will be emitted - The exponent (or suffix) is as large as possible.
-
-                                      The sign will be omitted unless the number is negative.
-
-                                      Examples:
-
-                                      - 1.5 will be serialized as "1500m" - 1.5Gi will be serialized as "1536Mi"
-
-                                      Note that the quantity will NEVER be internally represented by a floating point number. That is the whole point of this exercise.
-
-                                      Non-canonical values will still parse as long as they are well formed, but will be re-emitted in their canonical form. (So always use canonical form, or don't diff.)
-
-                                      This format is intended to make it difficult to use these numbers without writing some sort of special handling code in the hopes that that will cause implementors to also use a fixed point implementation.
-                                    x-kubernetes-int-or-string: true
+                                    pattern: ^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                    x-kubernetes-preserve-unknown-fields: true
                                   type: object
                               type: object
                             restartPolicy:
@@ -3373,87 +3080,13 @@ spec:
                                           properties:
                                             limits:
                                               additionalProperties:
-                                                description: |-
-                                                  Quantity is a fixed-point representation of a number. It provides convenient marshaling/unmarshaling in JSON and YAML, in addition to String() and AsInt64() accessors.
-
-                                                  The serialization format is:
-
-                                                  ``` <quantity>        ::= <signedNumber><suffix>
-
-                                                  	(Note that <suffix> may be empty, from the "" case in <decimalSI>.)
-
-                                                  <digit>           ::= 0 | 1 | ... | 9 <digits>          ::= <digit> | <digit><digits> <number>          ::= <digits> | <digits>.<digits> | <digits>. | .<digits> <sign>            ::= "+" | "-" <signedNumber>    ::= <number> | <sign><number> <suffix>          ::= <binarySI> | <decimalExponent> | <decimalSI> <binarySI>        ::= Ki | Mi | Gi | Ti | Pi | Ei
-
-                                                  	(International System of units; See: http://physics.nist.gov/cuu/Units/binary.html)
-
-                                                  <decimalSI>       ::= m | "" | k | M | G | T | P | E
-
-                                                  	(Note that 1024 = 1Ki but 1000 = 1k; I didn't choose the capitalization.)
-
-                                                  <decimalExponent> ::= "e" <signedNumber> | "E" <signedNumber> ```
-
-                                                  No matter which of the three exponent forms is used, no quantity may represent a number greater than 2^63-1 in magnitude, nor may it have more than 3 decimal places. Numbers larger or more precise will be capped or rounded up. (E.g.: 0.1m will rounded up to 1m.) This may be extended in the future if we require larger or smaller quantities.
-
-                                                  When a Quantity is parsed from a string, it will remember the type of suffix it had, and will use the same type again when it is serialized.
-
-                                                  Before serializing, Quantity will be put in "canonical form". This means that Exponent/suffix will be adjusted up or down (with a corresponding increase or decrease in Mantissa) such that:
-
-                                                  - No precision is lost - No fractional digits will be emitted - The exponent (or suffix) is as large as possible.
-
-                                                  The sign will be omitted unless the number is negative.
-
-                                                  Examples:
-
-                                                  - 1.5 will be serialized as "1500m" - 1.5Gi will be serialized as "1536Mi"
-
-                                                  Note that the quantity will NEVER be internally represented by a floating point number. That is the whole point of this exercise.
-
-                                                  Non-canonical values will still parse as long as they are well formed, but will be re-emitted in their canonical form. (So always use canonical form, or don't diff.)
-
-                                                  This format is intended to make it difficult to use these numbers without writing some sort of special handling code in the hopes that that will cause implementors to also use a fixed point implementation.
-                                                x-kubernetes-int-or-string: true
+                                                pattern: ^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                                x-kubernetes-preserve-unknown-fields: true
                                               type: object
                                             requests:
                                               additionalProperties:
-                                                description: |-
-                                                  Quantity is a fixed-point representation of a number. It provides convenient marshaling/unmarshaling in JSON and YAML, in addition to String() and AsInt64() accessors.
-
-                                                  The serialization format is:
-
-                                                  ``` <quantity>        ::= <signedNumber><suffix>
-
-                                                  	(Note that <suffix> may be empty, from the "" case in <decimalSI>.)
-
-                                                  <digit>           ::= 0 | 1 | ... | 9 <digits>          ::= <digit> | <digit><digits> <number>          ::= <digits> | <digits>.<digits> | <digits>. | .<digits> <sign>            ::= "+" | "-" <signedNumber>    ::= <number> | <sign><number> <suffix>          ::= <binarySI> | <decimalExponent> | <decimalSI> <binarySI>        ::= Ki | Mi | Gi | Ti | Pi | Ei
-
-                                                  	(International System of units; See: http://physics.nist.gov/cuu/Units/binary.html)
-
-                                                  <decimalSI>       ::= m | "" | k | M | G | T | P | E
-
-                                                  	(Note that 1024 = 1Ki but 1000 = 1k; I didn't choose the capitalization.)
-
-                                                  <decimalExponent> ::= "e" <signedNumber> | "E" <signedNumber> ```
-
-                                                  No matter which of the three exponent forms is used, no quantity may represent a number greater than 2^63-1 in magnitude, nor may it have more than 3 decimal places. Numbers larger or more precise will be capped or rounded up. (E.g.: 0.1m will rounded up to 1m.) This may be extended in the future if we require larger or smaller quantities.
-
-                                                  When a Quantity is parsed from a string, it will remember the type of suffix it had, and will use the same type again when it is serialized.
-
-                                                  Before serializing, Quantity will be put in "canonical form". This means that Exponent/suffix will be adjusted up or down (with a corresponding increase or decrease in Mantissa) such that:
-
-                                                  - No precision is lost - No fractional digits will be emitted - The exponent (or suffix) is as large as possible.
-
-                                                  The sign will be omitted unless the number is negative.
-
-                                                  Examples:
-
-                                                  - 1.5 will be serialized as "1500m" - 1.5Gi will be serialized as "1536Mi"
-
-                                                  Note that the quantity will NEVER be internally represented by a floating point number. That is the whole point of this exercise.
-
-                                                  Non-canonical values will still parse as long as they are well formed, but will be re-emitted in their canonical form. (So always use canonical form, or don't diff.)
-
-                                                  This format is intended to make it difficult to use these numbers without writing some sort of special handling code in the hopes that that will cause implementors to also use a fixed point implementation.
-                                                x-kubernetes-int-or-string: true
+                                                pattern: ^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                                x-kubernetes-preserve-unknown-fields: true
                                               type: object
                                           type: object
                                         selector:
@@ -4057,6 +3690,31 @@ spec:
                   type: object
                 maxItems: 50
                 type: array
+              upgradeWindow:
+                description: >-
+                  When the nodes may begin to get a new version of the chart; at any time if
+                  absent. Changes of the pool itself never wait.
+                properties:
+                  duration:
+                    description: How long it is open, such as 4h or 90m. An upgrade that has begun goes on.
+                    maxLength: 8
+                    minLength: 2
+                    pattern: ^([0-9]{1,3}h)?([0-9]{1,3}m)?$
+                    type: string
+                  schedule:
+                    description: "When it opens, in the format of cron: `0 2 * * SAT`."
+                    maxLength: 128
+                    minLength: 1
+                    type: string
+                  timeZone:
+                    description: The time zone of the schedule, such as Europe/Dublin; UTC if absent.
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                required:
+                - duration
+                - schedule
+                type: object
               zones:
                 description: |-
                   The zones of the nodes: values of the label topology.kubernetes.io/zone of hosts. If absent, nodes run wherever there is room, on
@@ -4199,7 +3857,7 @@ spec:
                 description: Which pods are nodes, for autoscalers.
                 type: string
               storageSize:
-                description: The size of the smallest disk of a node.
+                description: The size that the disks of new nodes have.
                 maxLength: 64
                 type: string
               tlsEndpoint:
@@ -4232,15 +3890,9 @@ spec:
           message: zones differ by more than capitals, dots and underscores
           rule: "!has(self.spec.zones) || self.spec.zones.all(z, self.spec.zones.exists_one(o, o.lowerAscii().replace('.', '-').replace('_', '-') == z.lowerAscii().replace('.', '-').replace('_', '-')))"
         - fieldPath: .spec.storage.size
-          message: "disks cannot shrink: the size is at least status.storageSize"
+          message: "disks cannot shrink with autoGrow: take that out until they have shrunk"
           rule: >-
-            quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.spec.storage.size))) >= 0 || !has(self.status) || !has(self.status.storageSize) || quantity(string(self.spec.storage.size)).compareTo(quantity(self.status.storageSize)) >= 0
-        - fieldPath: .spec.storage.storageClassName
-          message: the StorageClass cannot be changed
-          rule: >-
-            has(self.spec.storage.storageClassName) ==
-            has(oldSelf.spec.storage.storageClassName) && (!has(self.spec.storage.storageClassName) ||
-            self.spec.storage.storageClassName == oldSelf.spec.storage.storageClassName)
+            quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.spec.storage.size))) >= 0 || !has(self.spec.storage.autoGrow) || !has(self.status) || !has(self.status.storageSize) || quantity(string(self.spec.storage.size)).compareTo(quantity(self.status.storageSize)) >= 0
         - fieldPath: .spec.template.metadata.labels
           message: "nodes are found by the labels app.kubernetes.io/name, app.kubernetes.io/component and stator.dev/...: leave them out"
           rule: "!has(self.spec.template) || !has(self.spec.template.metadata) || !has(self.spec.template.metadata.labels) || self.spec.template.metadata.labels.all(k, !(k in ['app.kubernetes.io/name', 'app.kubernetes.io/component']) && !k.startsWith('stator.dev/'))"

@@ -1,6 +1,10 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  annotations:
+    stator.dev/pruning-destroys: >-
+      Nothing but the trust in that cluster. It waits while a table has a replica
+      there.
   name: remoteclusters.stator.dev
 spec:
   group: stator.dev

@@ -1,6 +1,8 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  annotations:
+    stator.dev/pruning-destroys: "Nothing, unless `deletionPolicy` says so: the table stays for the next object."
   name: tables.stator.dev
 spec:
   group: stator.dev

@@ -1,6 +1,10 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  annotations:
+    stator.dev/pruning-destroys: >-
+      The position in the stream, after 24 hours in which the next object goes on
+      there.
   name: triggers.stator.dev
 spec:
   group: stator.dev

@@ -59,7 +59,9 @@ pub(super) fn next(kept: Option<Kept>, observed: &Observed) -> Step<'_> {
         };
     }
     let is_damaged = |disk: &&Disk| {
-        !disk.is_deleted && observed.pods.iter().any(|pod| pod.name == disk.node && pod.is_damaged)
+        !disk.is_deleted
+            && observed.asked.fenced.as_ref() != Some(&disk.node)
+            && observed.pods.iter().any(|pod| pod.name == disk.node && pod.is_damaged)
     };
     let damaged = observed.disks.iter().filter(is_damaged);
     let candidates: Vec<_> = damaged

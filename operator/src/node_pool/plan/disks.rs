@@ -36,8 +36,10 @@ pub(super) fn next(observed: &Observed) -> Replaced {
             verdict: Some(Verdict::stalled(Reason::DisksHeld, text)),
         };
     }
+    // The cluster forgets an empty node first.
     let (needed, free): (Vec<&Disk>, Vec<&Disk>) = deleted
         .into_iter()
+        .filter(|disk| !observed.member(&disk.node).is_some_and(is_empty))
         .partition(|disk| observed.cluster.as_ref().is_none_or(|it| has_data(disk, it, observed)));
     let mut actions: Vec<PoolAction> =
         free.into_iter().flat_map(|disk| release(disk, observed)).collect();

@@ -4,9 +4,9 @@
 //! name. The cluster does not let it in, because the old node might come back. On Kubernetes it cannot: the claim was the only way to its
 //! disk. So the old node is declared lost, the new one joins, and the lost replicas are rebuilt from others.
 
-use stator_admin::api::{CatalogRole, Command, Node, NodeState, Remove};
+use stator_admin::api::{CatalogRole, Node, NodeState};
 
-use super::size::{is_empty, set_state};
+use super::size::{forget, is_empty, set_state};
 use super::{PoolAction, restart::restart};
 use crate::node_pool::observed::{Cluster, Disk, Observed};
 
@@ -35,7 +35,7 @@ fn of_another_pool(observed: &Observed) -> impl Iterator<Item = PoolAction> {
         let made = set.filter(|set| !set.is_deleted).and_then(|set| disk.since.zip(set.since));
         made.is_some_and(|(disk, set)| disk < set)
     };
-    let missing = observed.disks.iter().filter(|disk| disk.capacity.is_none());
+    let missing = observed.disks.iter().filter(|disk| disk.capacity.is_none() && !disk.is_deleted);
     missing.filter(is_older).map(|disk| PoolAction::DeleteUnusedClaim { node: disk.node.clone() })
 }
 
@@ -43,10 +43,7 @@ fn of_another_pool(observed: &Observed) -> impl Iterator<Item = PoolAction> {
 fn forgotten(cluster: &Cluster) -> impl Iterator<Item = PoolAction> {
     let lost = cluster.nodes.iter().filter(|node| node.state == NodeState::Lost);
     let done = lost.filter(|node| node.replicas == 0 && node.role == CatalogRole::Learner);
-    done.map(|node| {
-        let remove = Remove { node: node.id, generation: node.generation };
-        PoolAction::Command { node: node.name.clone(), command: Command::Remove(remove) }
-    })
+    done.map(forget)
 }
 
 /// Declares the next node lost. That is final: while anything else is wrong, it is left to a user.

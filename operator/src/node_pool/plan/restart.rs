@@ -63,6 +63,11 @@ pub(super) fn next(wanted: &[Set], observed: &Observed, is_settled: bool) -> Res
     Restarted { actions: vec![restart(old.pod)], verdict: wait(text) }
 }
 
+/// Whether any node is outdated.
+pub(super) fn is_due(wanted: &[Set], observed: &Observed) -> bool {
+    !outdated(wanted, observed).is_empty()
+}
+
 /// An outdated node that runs and does not serve: it may need the change. One at a time, and none while another node starts.
 fn stuck(outdated: &[Old<'_>], observed: &Observed) -> Option<PoolAction> {
     let none_starts = observed.pods.iter().all(|pod| pod.is_ready || pod.is_stuck);

@@ -15,8 +15,8 @@ pub(super) struct Sized {
     pub(super) verdict: Option<Verdict>,
 }
 
-/// Decides.
-pub(super) fn sizes(wanted: &[Set], observed: &Observed) -> Sized {
+/// Decides. The nodes `drained` stay so.
+pub(super) fn sizes(wanted: &[Set], drained: &[&str], observed: &Observed) -> Sized {
     let now = |set: &Set| observed.sets.iter().find(|it| it.name == set.name).map(|it| it.replicas);
     let Some(cluster) = &observed.cluster else {
         // Without an answer of the cluster no node is added or taken away. But a missing set is created, and if no node runs, all start
@@ -36,7 +36,8 @@ pub(super) fn sizes(wanted: &[Set], observed: &Observed) -> Sized {
     }
     let (leaving, staying) = sides(wanted, cluster);
     // The pool may have been smaller before: nodes that stay are no longer drained.
-    for node in staying.iter().filter(|node| node.state == NodeState::Draining) {
+    let draining = staying.iter().filter(|node| node.state == NodeState::Draining);
+    for node in draining.filter(|node| !drained.contains(&node.name.as_str())) {
         actions.push(set_state(node, NodeState::Active));
     }
     let total: i32 = wanted.iter().map(|set| set.replicas).sum();
@@ -86,7 +87,7 @@ fn grown(
 ) -> i32 {
     for ordinal in now..set.replicas {
         let node = set.node(ordinal);
-        if observed.disks.iter().any(|disk| disk.node == node) && !is_known(&node, cluster) {
+        if observed.disks.iter().any(|disk| disk.node == node) && observed.member(&node).is_none() {
             // A node that has no leader may not know all others.
             if cluster.status.catalog_leader.is_some() {
                 actions.push(PoolAction::DeleteDisk { node });
@@ -99,22 +100,17 @@ fn grown(
 
 /// Disks of nodes that have left the cluster and are not wanted again.
 pub(super) fn surplus(wanted: &[Set], observed: &Observed) -> Vec<PoolAction> {
-    let Some(cluster) = observed.cluster.as_ref().filter(|it| it.status.catalog_leader.is_some())
-    else {
+    if observed.cluster.as_ref().is_none_or(|it| it.status.catalog_leader.is_none()) {
         return Vec::new();
-    };
+    }
     let is_surplus = |node: &String| {
         let ordinal = wanted.iter().find_map(|set| Some((set.ordinal(node)?, set.replicas)));
         ordinal.is_some_and(|(ordinal, replicas)| ordinal >= replicas)
-            && !is_known(node, cluster)
+            && observed.member(node).is_none()
             && !observed.pods.iter().any(|pod| pod.name == *node)
     };
     let nodes = observed.disks.iter().map(|disk| &disk.node).filter(|node| is_surplus(node));
     nodes.map(|node| PoolAction::DeleteDisk { node: node.clone() }).collect()
-}
-
-fn is_known(name: &str, cluster: &Cluster) -> bool {
-    cluster.nodes.iter().any(|node| node.name == name && node.state != NodeState::Lost)
 }
 
 /// Drains nodes that leave and has the cluster forget them. Returns what that waits for.
@@ -147,17 +143,19 @@ fn leave(
         let runs = observed.pods.iter().any(|pod| pod.name == node.name);
         match node.state {
             NodeState::Active => actions.push(set_state(node, NodeState::Draining)),
-            NodeState::Draining if is_empty(node) && !runs => {
-                let remove = Remove { node: node.id, generation: node.generation };
-                let command = Command::Remove(remove);
-                actions.push(PoolAction::Command { node: node.name.clone(), command });
-            }
+            NodeState::Draining if is_empty(node) && !runs => actions.push(forget(node)),
             NodeState::Draining | NodeState::Lost => {}
         }
     }
     let replicas: usize = leaving.iter().map(|node| node.replicas).sum();
     let names: Vec<&str> = leaving.iter().map(|node| node.name.as_str()).collect();
     wait(format!("leaving: {}; replicas that have to move: {replicas}", names.join(", ")))
+}
+
+/// Has the cluster forget a node that holds nothing.
+pub(super) fn forget(node: &Node) -> PoolAction {
+    let remove = Remove { node: node.id, generation: node.generation };
+    PoolAction::Command { node: node.name.clone(), command: Command::Remove(remove) }
 }
 
 pub(in crate::node_pool) fn set_state(node: &Node, state: NodeState) -> PoolAction {

@@ -12,8 +12,9 @@ use stator_model::NodeId;
 use super::{Plan, PoolAction, Wanted, plan};
 use crate::kinds::{NodePoolSpec, Phase, Reason, WhenScaled};
 use crate::layout::{self, Set, tests::spec};
-use crate::node_pool::observed::{self, Cluster, Disk, Observed};
+use crate::node_pool::observed::{self, Asked, Cluster, Disk, Observed, Standing};
 
+mod moves;
 mod world;
 
 const ZONES: &[&str] = &["a", "b", "c"];
@@ -39,6 +40,7 @@ fn disk(node: &str) -> Disk {
     let size = "1Gi".to_owned();
     Disk {
         node: node.to_owned(),
+        uid: format!("claim of {node}"),
         requested: size.clone(),
         class: None,
         volume: Some(format!("volume of {node}")),
@@ -79,6 +81,9 @@ fn pod(name: &str) -> observed::Pod {
         trouble: None,
         is_damaged: false,
         is_stuck: false,
+        is_overdue: false,
+        crashes: false,
+        standing: Standing::Unknown,
         is_blank: false,
         namesake: None,
     }
@@ -106,6 +111,7 @@ pub(in crate::node_pool) fn well(replicas: i32) -> Observed {
         replicas: set.replicas,
         revision: Some("new".to_owned()),
         disk: "1Gi".to_owned(),
+        class: None,
         is_deleted: false,
         since: Some(at(1)),
     };
@@ -115,7 +121,8 @@ pub(in crate::node_pool) fn well(replicas: i32) -> Observed {
         pods: names.iter().map(|name| pod(name)).collect(),
         disks: names.iter().map(|name| disk(name)).collect(),
         namespace_is_deleted: false,
-        cluster: Some(Cluster { status, nodes }),
+        cluster: Some(Cluster { status, nodes, live_bytes: Default::default() }),
+        asked: Asked::default(),
     }
 }
 
@@ -477,6 +484,33 @@ fn a_disk_that_is_not_to_be_had_is_named() {
     (disk.capacity, disk.class) = (None, Some("fast".to_owned()));
     let wanted = "default-b-0, whose disk is to come from StorageClass fast: unbound claims";
     assert!(decide(3, &observed).verdict.message.ends_with(wanted));
+}
+
+#[test]
+fn a_node_that_cannot_run_for_minutes_needs_a_user() {
+    let mut observed = well(3);
+    let pod = observed.pod("default-b-0");
+    (pod.is_ready, pod.trouble) = (false, Some("no host has room".to_owned()));
+    assert_eq!(decide(3, &observed).verdict.phase, Phase::Reconciling);
+    observed.pod("default-b-0").is_overdue = true;
+    let verdict = decide(3, &observed).verdict;
+    assert_eq!((verdict.phase, verdict.reason), (Phase::Stalled, Reason::NodeCannotRun));
+}
+
+#[test]
+fn a_node_restarts_to_be_fenced_and_to_come_back_and_no_other_meanwhile() {
+    let (mut observed, name) = (well(3), "default-b-0");
+    observed.asked.fenced = Some(name.to_owned());
+    check(3, &observed, [1, 1, 1], &["restart default-b-0"], Reason::NodesRestarting);
+    (observed.pod(name).is_ready, observed.node(name).reached) = (false, false);
+    check(3, &observed, [1, 1, 1], &[], Reason::NodesRestarting);
+    observed.pod(name).crashes = true;
+    check(3, &observed, [1, 1, 1], &["delete default-b-0"], Reason::NodesRestarting);
+    observed.pod(name).standing = Standing::Fenced;
+    observed.pod("default-a-0").revision = Some("old".to_owned());
+    check(3, &observed, [1, 1, 1], &[], Reason::NodeFenced);
+    observed.asked.fenced = None;
+    check(3, &observed, [1, 1, 1], &["delete default-b-0"], Reason::NodesStarting);
 }
 
 #[test]

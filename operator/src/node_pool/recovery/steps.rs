@@ -143,5 +143,5 @@ pub(super) fn stopped(sets: usize, observed: &Observed) -> Plan {
             Verdict::stalled(Reason::DisksLost, text)
         }
     };
-    Plan { sizes: vec![0; sets], actions: Vec::new(), verdict }
+    Plan::stopped(sets, verdict, observed)
 }

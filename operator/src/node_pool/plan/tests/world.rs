@@ -1,5 +1,5 @@
 //! A simulated cluster that carries plans out in its own time: pods start and stop, nodes join, replicas move. Meanwhile a user deletes claims
-//! and pods, and the operator is killed between two actions.
+//! and pods, changes the disks of the pool, and the operator is killed between two actions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,8 +7,8 @@ use fastrand::Rng;
 use stator_admin::api::{CatalogRole, Command, Id, Node, NodeState};
 use stator_model::NodeId;
 
-use super::{decide, decide_for, disk, node, pod, sets};
-use crate::kinds::{Phase, Reason, WhenScaled};
+use super::{decide_for, disk, node, pod, sets};
+use crate::kinds::{NodePoolSpec, Phase, Reason, Storage, WhenScaled};
 use crate::layout::{self, tests::spec};
 use crate::node_pool::observed::{self, Cluster, Disk, Observed};
 use crate::node_pool::plan::{PoolAction, size};
@@ -17,7 +17,7 @@ use crate::node_pool::plan::{PoolAction, size};
 const SEEDS: u64 = 2_000;
 /// How many steps there are in which a user changes the pool and pods die, and how many without that follow.
 const TROUBLED: usize = 60;
-const QUIET: usize = 200;
+const QUIET: usize = 300;
 
 struct World {
     observed: Observed,
@@ -26,6 +26,9 @@ struct World {
     /// The nodes whose claims are deleted, and those whose claims have a finalizer.
     going: BTreeSet<String>,
     held: BTreeSet<String>,
+    /// What the pool says, and the size and the class of each disk.
+    storage: Storage,
+    claims: BTreeMap<String, (String, Option<String>)>,
     revision: u32,
     next: u64,
     random: Rng,
@@ -40,7 +43,29 @@ impl World {
         let disks: BTreeMap<String, u64> =
             (1..).zip(&observed.disks).map(|(id, disk)| (disk.node.clone(), id)).collect();
         let (going, held) = (BTreeSet::new(), disks.keys().cloned().collect());
-        Self { observed, disks, going, held, revision: 0, next: 4, random: Rng::with_seed(seed) }
+        let claims = disks.keys().map(|name| (name.clone(), ("1Gi".to_owned(), None))).collect();
+        let (storage, random) = (spec(3, &[]).storage, Rng::with_seed(seed));
+        Self { observed, disks, going, held, storage, claims, revision: 0, next: 4, random }
+    }
+
+    fn spec(&self, replicas: i32) -> NodePoolSpec {
+        NodePoolSpec { storage: self.storage.clone(), ..spec(replicas, super::ZONES) }
+    }
+
+    /// A user changes the class or the size of disks, names a node that is to leave, or takes that back.
+    fn edit(&mut self) {
+        // A claim that has grown before its set would count as enlarged by hand.
+        let grows = self.observed.sets.iter().any(|set| set.disk < self.storage.size.0);
+        match self.random.u8(..4) {
+            1 if grows => {}
+            0 => {
+                let class = self.random.choice([None, Some("slow"), Some("fast")]).flatten();
+                self.storage.storage_class_name = class.map(str::to_owned);
+            }
+            1 => self.storage.size.0 = format!("{}Gi", self.random.u8(1..=3)),
+            2 => self.observed.asked.leaving = Some(self.any_node()),
+            _ => self.observed.asked.leaving = None,
+        }
     }
 
     fn cluster(&mut self) -> &mut Cluster {
@@ -69,6 +94,8 @@ impl World {
     /// Deletes a claim and its disk. Other disks must have all its data.
     fn drop_disk(&mut self, name: &str) {
         self.going.remove(name);
+        self.claims.remove(name);
+        self.observed.asked.leaving.take_if(|it| it == name);
         let id = self.disks.remove(name).unwrap_or_default();
         let nodes = &self.cluster().nodes.clone();
         let is_there = |node: &&Node| node.state != NodeState::Lost && !size::is_empty(node);
@@ -91,7 +118,7 @@ impl World {
 
     /// Sets create missing pods.
     fn fill_sets(&mut self) {
-        for (at, set) in sets(9).iter().enumerate() {
+        for (at, set) in sets(3).iter().enumerate() {
             for name in (0..self.observed.sets[at].replicas).map(|ordinal| set.node(ordinal)) {
                 let is_there = self.observed.pods.iter().any(|pod| pod.name == name);
                 if is_there || self.going.contains(&name) {
@@ -100,6 +127,8 @@ impl World {
                 let mut pod = pod(&name);
                 (pod.is_ready, pod.revision) = (false, Some(self.revision.to_string()));
                 self.observed.pods.push(pod);
+                let set = &self.observed.sets[at];
+                self.claims.entry(name.clone()).or_insert((set.disk.clone(), set.class.clone()));
                 self.disks.entry(name).or_default();
             }
         }
@@ -123,9 +152,10 @@ impl World {
         self.hold();
         self.show_disks();
         let sets = sets(replicas);
-        let mut spec = spec(replicas, super::ZONES);
+        let mut spec = self.spec(replicas);
         spec.storage.when_scaled = self.random.bool().then_some(WhenScaled::Delete);
         let plan = decide_for(&spec, &self.observed);
+        self.observed.asked.under_way = plan.under_way;
         for (at, set) in sets.iter().enumerate() {
             let (before, after) = (self.observed.sets[at].replicas, plan.sizes[at]);
             for name in (after..before).map(|ordinal| set.node(ordinal)) {
@@ -166,9 +196,13 @@ impl World {
         let show = |name: &String| Disk {
             is_deleted: self.going.contains(name),
             is_held: self.held.contains(name),
+            requested: self.claims[name].0.clone(),
+            capacity: Some(self.claims[name].0.clone()),
+            class: self.claims[name].1.clone(),
             ..disk(name)
         };
         self.observed.disks = self.disks.keys().map(show).collect();
+        self.cluster().live_bytes = self.disks.keys().map(|name| (name.clone(), 1)).collect();
     }
 
     fn take(&mut self, action: PoolAction) {
@@ -195,16 +229,25 @@ impl World {
                     self.drop_disk(&node);
                 }
             }
+            PoolAction::DeleteDisk { node } if self.known(&node).is_some_and(size::is_empty) => {
+                assert!(self.held.contains(&node), "the node may be activated again");
+                self.going.insert(node);
+            }
             PoolAction::DeleteDisk { node } => {
                 assert_eq!(self.known(&node), None, "its disk is in use");
                 self.held.remove(&node);
                 self.drop_disk(&node);
             }
-            PoolAction::GrowDisk { .. }
-            | PoolAction::RecreateSet { .. }
-            | PoolAction::DeleteUnusedClaim { .. } => {
-                panic!("all disks are there, and large enough")
+            PoolAction::GrowDisk { node, size } => {
+                self.claims.entry(node).and_modify(|claim| claim.0 = size);
             }
+            PoolAction::RecreateSet { set } => {
+                let set =
+                    self.observed.sets.iter_mut().find(|it| it.name == set).expect("it is there");
+                set.disk.clone_from(&self.storage.size.0);
+                set.class.clone_from(&self.storage.storage_class_name);
+            }
+            PoolAction::DeleteUnusedClaim { .. } => panic!("all disks are there"),
         }
     }
 
@@ -327,10 +370,13 @@ impl World {
         self.disks.keys().nth(at).expect("there are disks").clone()
     }
 
-    /// Follows the documentation about deleted claims that are needed: each gets its disk back.
+    /// Follows the documentation about deleted claims that are needed: each gets its disk back. Those of forgotten nodes are released
+    /// before a user has read that.
     fn go_the_way_back(&mut self) {
-        let pods = &self.observed.pods;
-        self.going.retain(|name| pods.iter().any(|pod| pod.name == *name));
+        let (observed, disks) = (&self.observed, &self.disks);
+        let is_forgotten = |name: &String| disks[name] != 0 && observed.member(name).is_none();
+        self.going
+            .retain(|name| is_forgotten(name) || observed.pods.iter().any(|it| it.name == *name));
     }
 }
 
@@ -343,26 +389,80 @@ fn whatever_users_change_nothing_is_lost_and_the_pool_gets_ready() {
             if world.random.u8(..8) == 0 {
                 replicas = world.random.i32(3..=9);
             }
+            if seed % 2 == 1 && world.random.u8(..6) == 0 {
+                world.edit();
+            }
             world.trouble();
             world.obey(replicas);
             world.live();
         }
-        for _ in 0..QUIET {
-            if decide(replicas, &world.observed).verdict.reason == Reason::DisksHeld {
-                world.go_the_way_back();
+        world.settle(replicas, seed, |_| {});
+    }
+}
+
+#[test]
+fn while_data_moves_to_other_disks_only_empty_nodes_stop_and_each_zone_keeps_a_node() {
+    for seed in 0..SEEDS / 4 {
+        let mut world = World::new(seed);
+        let replicas = world.random.i32(3..=7);
+        world.settle(replicas, seed, |_| {});
+        let check = |world: &mut World| {
+            let (pods, nodes) = (world.observed.pods.clone(), &world.cluster().nodes);
+            for node in nodes.iter().filter(|it| it.replicas > 0 || it.role == CatalogRole::Voter) {
+                assert!(pods.iter().any(|pod| pod.name == node.name), "seed {seed}: {node:?}");
+                assert_ne!(node.state, NodeState::Lost, "seed {seed}");
+            }
+            for set in sets(replicas) {
+                let serves =
+                    |it: &&Node| it.state == NodeState::Active && set.ordinal(&it.name).is_some();
+                let serving = i32::try_from(nodes.iter().filter(serves).count());
+                assert!(serving.is_ok_and(|it| it >= set.replicas), "seed {seed}: {nodes:?}");
+            }
+        };
+        for _ in 0..TROUBLED {
+            if world.random.u8(..6) == 0 {
+                world.edit();
             }
             world.obey(replicas);
+            check(&mut world);
             world.live();
         }
-        world.show_disks();
-        let end = decide(replicas, &world.observed);
-        assert_eq!(end.verdict.phase, Phase::Ready, "seed {seed}: {}", end.verdict.message);
-        assert_eq!(end.actions, [], "seed {seed}");
-        let mut nodes: Vec<String> =
-            world.cluster().nodes.iter().map(|node| node.name.clone()).collect();
-        let mut wanted = layout::nodes(&sets(replicas));
-        nodes.sort();
-        wanted.sort();
-        assert_eq!(nodes, wanted, "seed {seed}");
+        world.settle(replicas, seed, check);
+    }
+}
+
+impl World {
+    /// Goes on without trouble until the pool is ready. Then nodes and disks must be as it says.
+    fn settle(&mut self, replicas: i32, seed: u64, check: impl Fn(&mut Self)) {
+        let decide = |world: &mut Self| {
+            world.show_disks();
+            decide_for(&world.spec(replicas), &world.observed)
+        };
+        for _ in 0..QUIET {
+            let plan = decide(self);
+            if plan.verdict.phase == Phase::Ready && plan.actions.is_empty() {
+                break;
+            }
+            if plan.verdict.reason == Reason::DisksHeld {
+                self.go_the_way_back();
+            }
+            self.obey(replicas);
+            check(self);
+            self.live();
+        }
+        let end = decide(self);
+        assert_eq!(end.verdict.phase, Phase::Ready, "seed {seed}: {end:?} {:?}", self.observed);
+        assert_eq!((end.actions, end.under_way), (Vec::new(), None), "seed {seed}");
+        let nodes: BTreeSet<_> =
+            self.cluster().nodes.iter().map(|node| node.name.clone()).collect();
+        assert_eq!(nodes, layout::nodes(&sets(replicas)).into_iter().collect(), "seed {seed}");
+        let Storage { size, storage_class_name: class, .. } = &self.storage;
+        for (name, claim) in self.claims.iter().filter(|(name, _)| nodes.contains(*name)) {
+            assert!(
+                claim.0 == size.0 && (class.is_none() || claim.1 == *class),
+                "seed {seed}: {name}"
+            );
+            assert_ne!(self.observed.asked.leaving.as_ref(), Some(name), "seed {seed}");
+        }
     }
 }

@@ -17,7 +17,7 @@ const WEEKDAYS: [&str; 7] = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 
 /// See the module.
 #[derive(Debug)]
-pub(super) struct Cron {
+pub(crate) struct Cron {
     minutes: Vec<i8>,
     hours: Vec<i8>,
     days: Vec<i8>,
@@ -29,21 +29,21 @@ pub(super) struct Cron {
     zone: TimeZone,
 }
 
-/// Why a schedule cannot be read.
+/// Why a schedule cannot be read. The text begins with the field.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(super) enum CronError {
-    #[error("spec.schedule: has five fields, such as \"15 2 * * *\", or is a word such as @daily")]
+pub(crate) enum CronError {
+    #[error("schedule: has five fields, such as \"15 2 * * *\", or is a word such as @daily")]
     Fields,
     #[error(
-        "spec.schedule: {text:?} is no {what}: use *, {least} to {most}, or ranges, steps and lists of these"
+        "schedule: {text:?} is no {what}: use *, {least} to {most}, or ranges, steps and lists of these"
     )]
     Field { text: String, what: &'static str, least: i8, most: i8 },
-    #[error("spec.timeZone: {0:?} is no time zone: use a name such as Europe/Dublin")]
+    #[error("timeZone: {0:?} is no time zone: use a name such as Europe/Dublin")]
     Zone(String),
 }
 
 impl Cron {
-    pub(super) fn read(schedule: &str, zone: Option<&str>) -> Result<Self, CronError> {
+    pub(crate) fn read(schedule: &str, zone: Option<&str>) -> Result<Self, CronError> {
         let schedule = match schedule.trim() {
             "@yearly" | "@annually" => "0 0 1 1 *",
             "@monthly" => "0 0 1 * *",
@@ -68,13 +68,13 @@ impl Cron {
     }
 
     /// The first time after this moment; `None` if there is none, as on the 30th of February.
-    pub(super) fn next(&self, after: Timestamp) -> Option<Timestamp> {
+    pub(crate) fn next(&self, after: Timestamp) -> Option<Timestamp> {
         let days = std::iter::successors(Some(self.date(after)), |day| day.tomorrow().ok());
         days.take(DAYS).find_map(|day| self.times_on(day).filter(|time| *time > after).min())
     }
 
     /// The last time up to this moment.
-    pub(super) fn last(&self, until: Timestamp) -> Option<Timestamp> {
+    pub(crate) fn last(&self, until: Timestamp) -> Option<Timestamp> {
         let days = std::iter::successors(Some(self.date(until)), |day| day.yesterday().ok());
         days.take(DAYS).find_map(|day| self.times_on(day).filter(|time| *time <= until).max())
     }

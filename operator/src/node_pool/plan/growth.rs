@@ -7,7 +7,7 @@ use std::cmp::Ordering;
 
 use super::PoolAction;
 use crate::kinds::{Reason, Verdict};
-use crate::node_pool::observed::Observed;
+use crate::node_pool::observed::{Disk, Observed};
 use crate::quantity::compare;
 
 /// See the module.
@@ -17,11 +17,13 @@ pub(super) struct Grown {
     pub(super) verdict: Option<Verdict>,
 }
 
-/// Decides how all disks get this size.
-pub(super) fn grow(size: &str, observed: &Observed) -> Grown {
+/// Decides how all disks get this size, except those that are to go: their class may not let them grow.
+pub(super) fn grow(size: &str, unwanted: &[&Disk], observed: &Observed) -> Grown {
     let is_less = |it: &str| compare(it, size) == Some(Ordering::Less);
     // A claim without a volume gets the size that it requests, and can grow from then on.
-    let there = || observed.disks.iter().filter_map(|disk| Some((disk, disk.capacity.as_deref()?)));
+    let stays = |disk: &&Disk| unwanted.iter().all(|it| it.node != disk.node);
+    let there =
+        || observed.disks.iter().filter(stays).filter_map(|it| Some((it, it.capacity.as_deref()?)));
     let small = there().filter(|(disk, _)| is_less(&disk.requested));
     let mut actions: Vec<PoolAction> = small
         .map(|(disk, _)| PoolAction::GrowDisk { node: disk.node.clone(), size: size.to_owned() })
