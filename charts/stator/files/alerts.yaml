@@ -170,7 +170,9 @@ groups:
         kubectl describe tables,nodepools --namespace {{ $labels.object_namespace }}
       runbook_url: docs/operations/auto-scaling.md#metrics
   - alert: StatorDiskFills
-    expr: stator_server_disk_lasts_seconds >= 0 and stator_server_disk_lasts_seconds < 21600
+    # On a new disk the log and the journals grow fast, up to their limits.
+    expr: >-
+      stator_server_disk_lasts_seconds >= 0 and stator_server_disk_lasts_seconds < 21600 unless stator_server_disk_data_ratio < 0.25
     for: 15m
     labels: {severity: warning}
     annotations:
