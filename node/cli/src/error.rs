@@ -37,6 +37,11 @@ pub(crate) enum Error {
         "no port of {pod} can be forwarded ({source}): that needs the rights to get and create pods/portforward"
     )]
     Forward { pod: String, source: Box<kube::Error> },
+    #[error(
+        "this context logs in with your credentials of AWS, so these variables would lock the shell out of Kubernetes: run `{} env -- PROGRAM`, or add --replace-aws-login",
+        program()
+    )]
+    AwsLogin,
     #[error("{0}")]
     Stalled(String),
     #[error("it is not done after --timeout, and goes on in the cluster: {0}")]

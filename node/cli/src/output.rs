@@ -12,6 +12,7 @@ pub(crate) enum Output {
     #[default]
     Text,
     Json,
+    Yaml,
 }
 
 impl Output {
@@ -19,6 +20,7 @@ impl Output {
         match self {
             Self::Text => println(&text()),
             Self::Json => println(&serde_json::json!(answer).to_string()),
+            Self::Yaml => println(&document(&serde_json::json!(answer))),
         }
     }
 }
@@ -37,6 +39,11 @@ pub(crate) fn table<const N: usize>(
 pub(crate) fn yaml(value: &impl Serialize) -> String {
     // Objects of Kubernetes have nothing that YAML cannot say.
     serde_saphyr::to_string(value).unwrap_or_default()
+}
+
+/// One answer in YAML. Others may follow it.
+pub(crate) fn document(answer: &serde_json::Value) -> String {
+    format!("---\n{}", yaml(answer).trim_end())
 }
 
 pub(crate) fn size(bytes: u64) -> String {

@@ -57,8 +57,8 @@ pub struct AdminCli {
     pub client: Client,
     /// The options that name it.
     pub target: String,
-    /// Whether answers are for programs.
-    pub json: bool,
+    /// Turns an answer in JSON into what programs get; `None` if answers are for people.
+    pub format: Option<fn(String) -> String>,
 }
 
 impl AdminCli {
@@ -228,16 +228,14 @@ impl AdminCli {
 
     /// Prints an answer: in JSON for programs, in `words` for people.
     fn show(&self, answer: &impl Serialize, words: impl FnOnce() -> String) {
-        match self.json {
-            // An answer consists of texts and numbers, which JSON can always contain.
-            true => println(&serde_json::to_string(answer).unwrap_or_default()),
-            false => println(&words()),
-        }
+        // An answer consists of texts and numbers, which JSON can always contain.
+        let json = || serde_json::to_string(answer).unwrap_or_default();
+        println(&self.format.map_or_else(words, |format| format(json())));
     }
 
     /// Reports success to people: programs read the exit code.
     fn done(&self, words: impl FnOnce() -> String) {
-        if !self.json {
+        if self.format.is_none() {
             println(&words());
         }
     }

@@ -46,7 +46,7 @@ fn connect(options: &Admin) -> Result<AdminCli, Error> {
     let target = format!("{}--address {address}", file.unwrap_or_default());
     let tls = config.map_or(Ok(None), tls)?;
     let client = Client { nodes: vec![address], tls, connect_time: CONNECT_TIME };
-    Ok(AdminCli { client, target, json: options.json })
+    Ok(AdminCli { client, target, format: options.json.then_some(std::convert::identity) })
 }
 
 /// The certificates of the node whose configuration this is, if it has any.

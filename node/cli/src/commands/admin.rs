@@ -10,7 +10,7 @@ use stator_console::AdminPorts;
 
 use crate::error::{Error, Result};
 use crate::options::Global;
-use crate::output::Output;
+use crate::output::{Output, document};
 
 #[derive(Args)]
 pub(crate) struct Options {
@@ -27,7 +27,12 @@ pub(crate) async fn run(global: &Global, Options { node, command }: Options) -> 
         true => global.kubernetes.in_hints(),
         false => format!("--admin-address {}", client.nodes.concat()),
     };
-    Ok(AdminCli { client, target, json: global.output == Output::Json }.run(&command).await)
+    let format: Option<fn(String) -> String> = match global.output {
+        Output::Text => None,
+        Output::Json => Some(std::convert::identity),
+        Output::Yaml => Some(|json| document(&serde_json::from_str(&json).unwrap_or_default())),
+    };
+    Ok(AdminCli { client, target, format }.run(&command).await)
 }
 
 /// One node for the whole command, because some begin work on a node and follow it there.

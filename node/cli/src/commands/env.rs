@@ -37,6 +37,9 @@ pub(crate) struct Options {
     /// Without a program: how long the endpoint works, unless the terminal is closed first
     #[arg(long = "for", value_name = "TIME", default_value = "12h", value_parser = duration, conflicts_with = "program")]
     lifetime: Duration,
+    /// Without a program: print them although kubectl logs in with the variables that they replace
+    #[arg(long, conflicts_with = "program")]
+    replace_aws_login: bool,
     /// The program, and its arguments
     #[arg(last = true)]
     program: Vec<OsString>,
@@ -44,6 +47,9 @@ pub(crate) struct Options {
 
 pub(crate) async fn run(global: &Global, options: Options) -> Result<ExitCode> {
     if options.program.is_empty() && std::env::var_os(FORWARDER).is_none() {
+        if !options.replace_aws_login && global.kubernetes.logs_in_by_aws().await? {
+            return Err(Error::AwsLogin);
+        }
         return print_for_eval(global).await;
     }
     let endpoint = global.namespace().await?.endpoint(&global.secret).await?;

@@ -17,7 +17,7 @@ use stator_commands::output::report;
 use crate::error::{Error, Result};
 use crate::kubernetes::not_found;
 use crate::options::{Global, duration};
-use crate::output::Output;
+use crate::output::{self, Output};
 
 /// The container of a node.
 pub(super) const CONTAINER: &str = "node";
@@ -57,6 +57,9 @@ impl<'a> Line<'a> {
         match output {
             Output::Text => writeln!(io::stdout(), "{} {}", self.node, self.line),
             Output::Json => writeln!(io::stdout(), "{}", serde_json::json!(self)),
+            Output::Yaml => {
+                writeln!(io::stdout(), "{}", output::document(&serde_json::json!(self)))
+            }
         }
     }
 }

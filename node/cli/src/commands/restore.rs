@@ -2,10 +2,12 @@
 
 use clap::Args;
 use k8s_openapi::jiff::Timestamp;
-use kube::ResourceExt;
-use kube::api::PostParams;
+use kube::api::{DeleteParams, PostParams, Preconditions};
+use kube::{Api, ResourceExt};
 use stator_admin::TableSpec;
-use stator_operator::kinds::{Backup, PointInTime, Reference, RestoreFrom, Table, TableObjectSpec};
+use stator_operator::kinds::{
+    Backup, PointInTime, Reason, Reference, RestoreFrom, Table, TableObjectSpec,
+};
 use stator_operator::names::object_name;
 
 use crate::error::{Error, Result};
@@ -61,12 +63,34 @@ pub(crate) async fn run(global: &Global, options: Options) -> Result {
     match api.get_opt(&name).await? {
         None => drop(api.create(&PostParams::default(), &table).await?),
         Some(there) if there.spec == table.spec && State::of(&there) != State::Ready => {}
+        Some(there) if is_refused(&there) => {
+            replace(&api, &there, &table, options.wait).await?;
+        }
         Some(_) => return Err(Error::NameTaken { kind: "Table", name }),
     }
     let outcome =
         options.wait.follow("is restored", async || Ok(State::of(&api.get(&name).await?))).await?;
     global.output.show(&api.get(&name).await?, || format!("Table {name} {outcome}"));
     Ok(())
+}
+
+/// Whether an object is of an earlier restore that had no source, and so has no table.
+fn is_refused(object: &Table) -> bool {
+    let reason = format!("{}: ", Reason::Unrestorable.name());
+    object.spec.deletion_policy.is_none()
+        && matches!(State::of(object), State::Stalled(why) if why.starts_with(&reason))
+}
+
+/// `restoreFrom` cannot be changed.
+async fn replace(api: &Api<Table>, old: &Table, new: &Table, wait: Wait) -> Result {
+    let (name, same) = (old.name_any(), Preconditions { uid: old.uid(), resource_version: None });
+    api.delete(&name, &DeleteParams::default().preconditions(same)).await?;
+    let is_gone = async || {
+        let going = State::Working(format!("the Table {name} of the failed restore is deleted"));
+        Ok(api.get_opt(&name).await?.map_or(State::Ready, |_| going))
+    };
+    wait.until_ready(is_gone).await?;
+    Ok(api.create(&PostParams::default(), new).await.map(drop)?)
 }
 
 /// The Table that was backed up may be gone. The nodes then know how it was.

@@ -114,6 +114,10 @@ async fn execute(client: &Client, statement: &str, output: Output) -> Result {
 fn show_page(items: &[Item], output: Output) -> String {
     let names: BTreeSet<_> =
         items.iter().flat_map(|item| item.iter().map(|(name, _)| name)).collect();
+    // JSON is YAML, and keeps all digits of a number.
+    if output == Output::Yaml {
+        return items.iter().map(|item| format!("--- {}\n", text::plain_json(item))).collect();
+    }
     if output == Output::Json || !(1..=COLUMNS).contains(&names.len()) {
         return items.iter().map(|item| text::plain_json(item) + "\n").collect();
     }
