@@ -31,16 +31,7 @@ pub(crate) async fn in_namespace(name: &str, test: impl AsyncFnOnce(&Namespace))
     let Some(client) = client().await else {
         return;
     };
-    println!("namespace {name}:");
-    let namespace = Namespace { client, name: name.to_owned() };
-    // One that failed before is in the way.
-    namespace.delete().await;
-    let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {
-        "pod-security.kubernetes.io/enforce": "restricted",
-    }}});
-    let namespaces: Api<Object> = Api::all(namespace.client.clone());
-    let made = namespaces.patch(name, &PatchParams::apply("e2e"), &Patch::Apply(object)).await;
-    made.expect("a namespace can be made");
+    let namespace = Namespace::create(client, name).await;
     test(&namespace).await;
     // The next test need not wait for that.
     namespace.begin_to_delete().await;
@@ -74,6 +65,21 @@ async fn connect() -> Result<Client, Box<dyn Error>> {
 }
 
 impl Namespace {
+    /// A new one.
+    pub(crate) async fn create(client: Client, name: &str) -> Self {
+        println!("namespace {name}:");
+        let namespace = Self { client, name: name.to_owned() };
+        // One that failed before is in the way.
+        namespace.delete().await;
+        let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {
+            "pod-security.kubernetes.io/enforce": "restricted",
+        }}});
+        let namespaces: Api<Object> = Api::all(namespace.client.clone());
+        let made = namespaces.patch(name, &PatchParams::apply("e2e"), &Patch::Apply(object)).await;
+        made.expect("a namespace can be made");
+        namespace
+    }
+
     /// Objects of a kind that Kubernetes itself has.
     pub(crate) fn api<K>(&self) -> Api<K>
     where
@@ -188,7 +194,7 @@ impl Namespace {
     }
 
     /// Has it be deleted. Returns its uid, if it is there.
-    async fn begin_to_delete(&self) -> Option<String> {
+    pub(crate) async fn begin_to_delete(&self) -> Option<String> {
         let namespaces: Api<Object> = Api::all(self.client.clone());
         let found = namespaces.get_opt(&self.name).await.expect("namespaces can be read")?;
         self.unprotect().await;
@@ -253,6 +259,14 @@ pub(crate) fn scaled_table(name: &str, units: i64) -> Value {
     table["spec"]["provisionedThroughput"] =
         json!({"readCapacityUnits": 5, "writeCapacityUnits": units});
     table["spec"]["autoScaling"] = json!({"write": {"minCapacity": 20, "maxCapacity": 10_000}});
+    table
+}
+
+/// The same as [`table`], with a stream of both images.
+pub(crate) fn streamed_table(name: &str) -> Value {
+    let mut table = table(name);
+    table["spec"]["streamSpecification"] =
+        json!({"streamEnabled": true, "streamViewType": "NEW_AND_OLD_IMAGES"});
     table
 }
 

@@ -64,6 +64,12 @@ impl Shell {
         answer
     }
 
+    /// What a script prints, if it succeeds. That is no step of the test.
+    pub(crate) async fn try_run(&self, script: &str) -> Option<String> {
+        let output = self.command(script).output().await.expect("bash is installed");
+        output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
+    }
+
     pub(crate) async fn prints(&self, script: &str, text: &str) {
         let printed = self.run(script).await;
         assert!(printed.contains(text), "{script}: {printed}");
@@ -170,6 +176,7 @@ async fn restores(shell: &Shell) {
         )
         .await;
     shell.fails("kubectl stator status", "Table early: Unrestorable").await;
+    shell.prints("kubectl stator restore early --from notes -o yaml", "\nkind: Table\n").await;
     shell.run(r#"kubectl patch table/notes --type merge -p '{"spec": {"deletionPolicy": "Delete"}}'; kubectl delete table notes early"#).await;
     shell.run("kubectl stator restore notes --backup first").await;
     shell.prints("kubectl stator sql 'SELECT * FROM notes'", "private;1").await;

@@ -25,9 +25,36 @@ async fn a_size_that_is_raised_and_put_back_keeps_no_status_from_being_written()
         let pools = namespace.ours("NodePool");
         let written = pools.patch_status("default", &PatchParams::default(), &grown).await;
         written.expect("a status can say what disks there are");
-        namespace.apply(&paused("1536Mi")).await.expect("it is more than before");
-        let refused = namespace.apply(&paused("1Gi")).await.expect_err("it is less");
-        assert!(refused.to_string().contains("disks cannot shrink"), "{refused}");
+        let growing = |size| {
+            let mut pool = paused(size);
+            pool["spec"]["storage"]["autoGrow"] = json!({"maxSize": "1Ti"});
+            pool
+        };
+        namespace.apply(&growing("1536Mi")).await.expect("it is more than before");
+        let refused = namespace.apply(&growing("1Gi")).await.expect_err("it is less");
+        assert!(refused.to_string().contains("disks cannot shrink with autoGrow"), "{refused}");
+        namespace.apply(&paused("1Gi")).await.expect("without autoGrow they can");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn quantities_are_taken_and_refused_as_those_of_a_pod() {
+    in_namespace("e2e-quantities", async |namespace| {
+        let with = |size: &str, requests: Value| {
+            let mut pool = paused(size);
+            pool["spec"]["resources"] = json!({"requests": requests});
+            pool
+        };
+        for cpu in [json!(0.5), json!(2), json!("250m")] {
+            namespace.apply(&with("1.5G", json!({"cpu": cpu}))).await.expect("a pod takes it");
+        }
+        for (wrong, field) in
+            [(with("2Gi", json!({"memory": "4GB"})), "memory"), (with("10GB", json!({})), "size")]
+        {
+            let refused = namespace.apply(&wrong).await.expect_err(field).to_string();
+            assert!(refused.contains(&format!("{field} in body should match")), "{refused}");
+        }
     })
     .await;
 }

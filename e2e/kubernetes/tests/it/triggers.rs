@@ -14,7 +14,7 @@ const TRIGGER: (&str, &str) = ("Trigger", "changes");
 
 fn trigger(url: &str) -> Value {
     let target = json!({"http": {"url": url}, "secretName": "token"});
-    let spec = json!({"tableName": "notes", "startingPosition": "TRIM_HORIZON", "target": target});
+    let spec = json!({"tableName": "notes", "startingPosition": "LATEST", "target": target});
     json!({"apiVersion": "stator.dev/v1alpha1", "kind": TRIGGER.0, "metadata": {"name": TRIGGER.1}, "spec": spec})
 }
 
@@ -36,8 +36,14 @@ async fn until_shown(namespace: &Namespace, text: &str) {
         .await;
 }
 
+async fn prune(namespace: &Namespace) {
+    let (all, is_gone) = (namespace.ours(TRIGGER.0), |it: Option<&DynamicObject>| it.is_none());
+    all.delete(TRIGGER.1, &DeleteParams::default()).await.expect("it can be deleted");
+    namespace.until(all, "the trigger is gone", TRIGGER.1, is_gone).await;
+}
+
 #[tokio::test]
-async fn a_trigger_shows_what_is_wrong_and_then_delivers_every_change() {
+async fn a_trigger_shows_what_is_wrong_is_pruned_and_then_delivers_every_change() {
     in_namespace("e2e-triggers", async |namespace| {
         let mut notes = table("notes");
         notes["spec"]["streamSpecification"] =
@@ -51,25 +57,20 @@ async fn a_trigger_shows_what_is_wrong_and_then_delivers_every_change() {
         namespace.until_ready("Table", "notes").await;
         until_shown(namespace, "there is no Secret token").await;
         set_token(namespace, "wrong").await;
-        App::start(namespace, "notes", "200").await.succeeds("an application writes").await;
         until_shown(namespace, "it is not reached").await;
+        prune(namespace).await;
+        App::start(namespace, "notes", "200").await.succeeds("an application writes").await;
 
         let app = App::start_with(namespace, "notes", "receive", &[("TOKEN", "right")]).await;
         let address = SocketAddr::new(app.address().await.parse().expect("it is an address"), 8080);
         let mended = trigger(&format!("http://{address}/changes"));
-        namespace.apply(&mended).await.expect("its target can be changed");
+        namespace.apply(&mended).await.expect("it can come back, with another target");
         until_shown(namespace, "401 Unauthorized").await;
         set_token(namespace, "right").await;
         namespace.until_ready(TRIGGER.0, TRIGGER.1).await;
         namespace.assert_no_drift(&mended).await;
         let received = app.interrupt().await;
         assert!(received.is_good && received.writes() > 0, "{}", received.printed);
-
-        let all = namespace.ours(TRIGGER.0);
-        all.delete(TRIGGER.1, &DeleteParams::default()).await.expect("it can be deleted");
-        namespace
-            .until(all, "the trigger is gone", TRIGGER.1, |it: Option<&DynamicObject>| it.is_none())
-            .await;
     })
     .await;
 }

@@ -1,26 +1,26 @@
 //! The rules that hold for objects of every kind.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kube::Api;
 use kube::api::ListParams;
+use kube::{Api, ResourceExt};
 use serde_json::{Value, json};
 
 use crate::backups::{apply, back_up, object, until_says};
 use crate::bucket::{Bucket, put_secrets};
-use crate::namespace::{Namespace, in_namespace, readiness, table};
+use crate::namespace::{Namespace, in_namespace, readiness, streamed_table, table};
 use crate::plugin::Shell;
 use crate::{operator, pool};
 
 /// An object, and the reason that it has once its database serves.
-struct Example {
-    manifest: Value,
+pub(super) struct Example {
+    pub(super) manifest: Value,
     reason: &'static str,
 }
 
 impl Example {
-    fn id(&self) -> (&str, &str) {
+    pub(super) fn id(&self) -> (&str, &str) {
         let text = |path| self.manifest.pointer(path).and_then(Value::as_str).expect("it has one");
         (text("/kind"), text("/metadata/name"))
     }
@@ -31,10 +31,7 @@ fn key(name: &str) -> Value {
 }
 
 /// The pool and the table come last: they make the database.
-fn examples(bucket: &Bucket) -> Vec<Example> {
-    let mut notes = table("notes");
-    notes["spec"]["streamSpecification"] =
-        json!({"streamEnabled": true, "streamViewType": "NEW_AND_OLD_IMAGES"});
+pub(super) fn examples(bucket: &Bucket) -> Vec<Example> {
     let of_notes = json!({"tableRef": {"name": "notes"}});
     let schedule = json!({"schedule": "0 0 1 1 *", "tableRef": {"name": "notes"}});
     let remote = json!({"regionName": "far", "clusterId": "0".repeat(32), "address": "127.0.0.1:9", "caCertificate": "-----BEGIN CERTIFICATE-----"});
@@ -56,7 +53,7 @@ fn examples(bucket: &Bucket) -> Vec<Example> {
         (object("Trigger", "changes", trigger), "TriggerDisabled"),
         (object("Migration", "notes", migration), "Following"),
         (object("NodePool", "default", json!({"storage": {"size": "1Gi"}})), "NodesReady"),
-        (notes, "TableActive"),
+        (streamed_table("notes"), "TableActive"),
     ];
     all.map(|(manifest, reason)| Example { manifest, reason }).into()
 }
@@ -68,28 +65,119 @@ async fn objects_of_every_kind_follow_the_same_rules() {
         let examples = examples(&bucket);
         assert_eq!(
             examples.iter().map(|it| it.id().0.to_owned()).collect::<BTreeSet<_>>(),
-            kinds(namespace).await
+            kinds(namespace).await.into_keys().collect()
         );
-        put_secrets(namespace, 1).await;
-        shell.run("kubectl create secret generic token --from-literal AUTHORIZATION=first").await;
+        create_secrets(namespace, &shell).await;
         Box::pin(wait_for_their_database(namespace, &examples)).await;
         Box::pin(are_paused_across_a_restart(namespace, &shell, &examples)).await;
         Box::pin(stall_alone_if_unreadable(namespace, &shell, &examples)).await;
         Box::pin(go_on_beside_a_paused_pool(namespace, &shell)).await;
+        Box::pin(lose_only_what_they_declare_if_pruned(namespace, &shell, &examples)).await;
         Box::pin(a_trigger_pauses_without_its_secret(namespace, &shell)).await;
         Box::pin(leave_no_orphans(namespace, &shell)).await;
-        Box::pin(an_old_migration_does_not_begin(namespace, &shell)).await;
+        Box::pin(go_when_their_database_returns(namespace, &shell, &bucket)).await;
     })
     .await;
 }
 
-async fn kinds(namespace: &Namespace) -> BTreeSet<String> {
-    let all = Api::<CustomResourceDefinition>::all(namespace.client.clone());
-    let all = all.list(&ListParams::default()).await.expect("kinds can be listed").into_iter();
-    all.filter(|it| it.spec.group == "stator.dev").map(|it| it.spec.names.kind).collect()
+pub(super) async fn create_secrets(namespace: &Namespace, shell: &Shell) {
+    put_secrets(namespace, 1).await;
+    shell.run("kubectl create secret generic token --from-literal AUTHORIZATION=first").await;
 }
 
-async fn until_settled(namespace: &Namespace, examples: &[Example]) {
+/// All kinds, each with what it says that pruning destroys.
+async fn kinds(namespace: &Namespace) -> BTreeMap<String, String> {
+    let all = Api::<CustomResourceDefinition>::all(namespace.client.clone());
+    let all = all.list(&ListParams::default()).await.expect("kinds can be listed").into_iter();
+    let declared = |it: CustomResourceDefinition| {
+        (it.spec.names.kind.clone(), it.annotations()["stator.dev/pruning-destroys"].clone())
+    };
+    all.filter(|it| it.spec.group == "stator.dev").map(declared).collect()
+}
+
+/// What the objects stand for, in a form that changes if it is made anew.
+pub(super) async fn belongings(shell: &Shell) -> BTreeMap<&'static str, String> {
+    let mut all = BTreeMap::new();
+    for (what, script) in [
+        ("access key", "kubectl get accesskey/web -o jsonpath={.status.accessKeyId}"),
+        ("backup", "kubectl get backup/first -o jsonpath={.status.backupId}"),
+        ("cluster", "kubectl get nodepool/default -o jsonpath={.status.cluster}"),
+        ("volumes", "kubectl get pvc -o jsonpath={.items[*].metadata.uid}"),
+        (
+            "table",
+            "kubectl stator env -- aws dynamodb describe-table --table-name notes --query 'Table.[TableId,LatestStreamArn]'",
+        ),
+        ("item", "kubectl stator sql \"SELECT * FROM notes WHERE id = 'kept'\""),
+    ] {
+        let printed = shell.run(script).await;
+        assert!(!printed.trim().is_empty(), "{what}");
+        all.insert(what, printed);
+    }
+    all
+}
+
+/// One after the other, except that a pool goes only after its tables. The position of a trigger has a test of its own.
+async fn lose_only_what_they_declare_if_pruned(
+    namespace: &Namespace,
+    shell: &Shell,
+    examples: &[Example],
+) {
+    shell.run("kubectl stator sql \"INSERT INTO notes VALUE {'id': 'kept'}\"").await;
+    let (declared, mut before) = (kinds(namespace).await, belongings(shell).await);
+    for example in examples {
+        let (kind, name) = example.id();
+        if kind == "NodePool" {
+            shell.run("kubectl delete table/notes table/beside").await;
+            // The object that shows the table of the Migration would protect it.
+            shell.run("kubectl annotate nodepool/default stator.dev/abandon=true").await;
+            shell.run("kubectl delete nodepool/default --cascade=foreground").await;
+            apply(namespace, &[example.manifest.clone(), table("beside")]).await;
+        } else {
+            shell.run(&format!("kubectl delete {kind}/{name}")).await;
+        }
+        apply(namespace, &examples.iter().map(|it| it.manifest.clone()).collect::<Vec<_>>()).await;
+        until_settled(namespace, examples).await;
+        let after = belongings(shell).await;
+        for (what, _) in after.iter().filter(|(what, now)| before[*what] != **now) {
+            assert!(declared[kind].starts_with(&format!("The {what}, at once")), "{kind}: {what}");
+        }
+        before = after;
+    }
+}
+
+/// Those without a sweep wait for the nodes; the others are removed when those return, whether their objects have waited or not.
+async fn go_when_their_database_returns(namespace: &Namespace, shell: &Shell, bucket: &Bucket) {
+    let mut other = bucket.manifest();
+    other["metadata"]["name"] = json!("other");
+    other["spec"]["uri"] = json!("s3://backups/other");
+    let target = json!({"http": {"url": "http://127.0.0.1:9"}});
+    let trigger = json!({"tableName": "notes", "startingPosition": "LATEST", "target": target});
+    apply(namespace, &[other, key("late"), object("Trigger", "late", trigger)]).await;
+    namespace.until_ready("ObjectStore", "other").await;
+    namespace.until_ready("AccessKey", "late").await;
+    until_says(namespace, ("Trigger", "late"), "TriggerFailing", "").await;
+    shell.run("kubectl annotate backup/second trigger/late stator.dev/delete-now=true").await;
+
+    pool::change(namespace, json!({"suspend": true})).await;
+    let objects = "objectstore/other backup/second remotecluster/far accesskey/late trigger/late";
+    shell.run(&format!("kubectl delete --wait=false {objects}")).await;
+    for object in [("ObjectStore", "other"), ("Backup", "second"), ("RemoteCluster", "far")] {
+        until_says(namespace, object, "WaitingForNodes", "as soon as the nodes know").await;
+    }
+    pool::change(namespace, json!({"suspend": false})).await;
+    shell.run(&format!("kubectl wait --for delete --timeout 2m {objects}")).await;
+    for (list, name) in [
+        ("object-store", "other"),
+        ("backup", "second"),
+        ("access-key", "late"),
+        ("trigger", "late"),
+    ] {
+        let listed = shell.run(&format!("kubectl stator admin {list} list -o json")).await;
+        assert!(!listed.contains(&format!("{name:?}")), "{listed}");
+    }
+}
+
+pub(super) async fn until_settled(namespace: &Namespace, examples: &[Example]) {
     for example in examples {
         until_says(namespace, example.id(), example.reason, "").await;
     }
@@ -171,6 +259,13 @@ async fn go_on_beside_a_paused_pool(namespace: &Namespace, shell: &Shell) {
     pool::annotate(namespace, "stator.dev/paused", "true").await;
     operator::restart(namespace).await;
     back_up(namespace, "second").await;
+    let often = json!({"schedule": "* * * * *", "tableRef": {"name": "notes"}});
+    apply(namespace, &[object("BackupSchedule", "often", often)]).await;
+    let has_run = |status: &Value| status["lastSuccessfulTime"].is_string();
+    namespace
+        .until_status(("BackupSchedule", "often"), "a scheduled backup is made", has_run)
+        .await;
+    shell.run("kubectl delete backupschedule/often").await;
     shell.prints("kubectl stator admin access-key list -o json", r#""other""#).await;
     shell.run("kubectl delete accesskey/other").await;
     assert!(
@@ -204,7 +299,7 @@ async fn leave_no_orphans(namespace: &Namespace, shell: &Shell) {
             "kubectl annotate {objects} stator.dev/abandon=true; kubectl delete {objects}"
         ))
         .await;
-    for (list, name) in [("trigger list", "changes"), ("access-key list", "web")] {
+    for (list, name) in [("trigger list", "e2e-kinds/changes"), ("access-key list", "web")] {
         let listed = format!("kubectl stator admin {list} -o json");
         shell
             .run(&format!(r#"until all=$({listed}) && [[ $all != *'"{name}"'* ]]; do :; done"#))
@@ -214,11 +309,4 @@ async fn leave_no_orphans(namespace: &Namespace, shell: &Shell) {
     apply(namespace, &[table("beside")]).await;
     let is_forgotten = |status: &Value| !status.to_string().contains("beside");
     namespace.until_status(("NodePool", "default"), "the table has its object", is_forgotten).await;
-}
-
-async fn an_old_migration_does_not_begin(namespace: &Namespace, shell: &Shell) {
-    let spec = json!({"tables": ["notes=old"], "cutover": {"attempt": 1}});
-    apply(namespace, &[object("Migration", "old", spec)]).await;
-    until_says(namespace, ("Migration", "old"), "MigrationFailed", "no volume with a copy").await;
-    assert!(!shell.run("kubectl get pods,pvc").await.contains("migration-old"));
 }

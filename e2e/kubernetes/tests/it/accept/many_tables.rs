@@ -18,7 +18,7 @@ use crate::step::step;
 const TABLES: u32 = 200;
 
 /// How long nothing changes.
-const IDLE: Duration = Duration::from_secs(60);
+pub(super) const IDLE: Duration = Duration::from_secs(60);
 
 /// How many objects a NodePool in three zones consists of. The operator reads all of them when it reconciles the pool.
 const OBJECTS_OF_A_POOL: f64 = 25.0;
@@ -64,7 +64,7 @@ async fn two_hundred_tables_are_ready_and_cost_nothing() {
     .await;
 }
 
-async fn all_are_ready(namespace: &Namespace) {
+pub(super) async fn all_are_ready(namespace: &Namespace) {
     let tables = namespace.ours("Table");
     let is_slow = async || {
         let found = tables.list(&ListParams::default()).await.expect("tables can be listed");
@@ -76,7 +76,7 @@ async fn all_are_ready(namespace: &Namespace) {
 }
 
 /// The operator works on a namespace for as long as it is being deleted.
-async fn others_are_gone(namespace: &Namespace) {
+pub(super) async fn others_are_gone(namespace: &Namespace) {
     let all: Api<Object> = Api::all(namespace.client.clone());
     for other in all.list(&ListParams::default()).await.expect("namespaces can be listed") {
         if other.metadata.deletion_timestamp.is_some() {

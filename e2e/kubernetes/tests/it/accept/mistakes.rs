@@ -1,12 +1,12 @@
 //! Manifests that ask for what there is not: a condition and an Event say so, whatever works goes on, and a correction mends it.
 
-use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use kube::Api;
-use kube::api::{DeleteParams, DynamicObject, ListParams};
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::DynamicObject;
 use serde_json::json;
 
 use crate::app::App;
-use crate::namespace::{Namespace, in_namespace, readiness, table};
+use crate::backups::{object, until_says};
+use crate::namespace::{Namespace, in_namespace, readiness, streamed_table, table};
 use crate::pool;
 
 /// What there is not: a StorageClass, or the tag of an image.
@@ -35,24 +35,45 @@ async fn a_storage_class_that_does_not_exist_is_named() {
     in_namespace("e2e-storage-class", async |namespace| {
         let mut pool = pool::with_disks_of(MISSING);
         namespace.apply(&pool).await.expect("a pool can be applied");
-        namespace.apply(&table("notes")).await.expect("a table can be applied");
+        namespace.apply(&streamed_table("notes")).await.expect("a table can be applied");
         until_it_says_what_is_missing(namespace, "NodePool", "default").await;
         until_it_says_what_is_missing(namespace, "Table", "notes").await;
         pool::has_one_event(namespace, MISSING).await;
 
-        // Its storage cannot be changed, so it is deleted, with the claims of disks that there are not.
-        let pools = namespace.ours("NodePool");
-        pools.delete("default", &DeleteParams::foreground()).await.expect("a pool can be deleted");
-        // Until they are gone, its StatefulSets would create the claims again.
-        let is_gone = |pool: Option<&DynamicObject>| pool.is_none();
-        namespace.until(pools, "the pool is gone", "default", is_gone).await;
-        let claims: Api<PersistentVolumeClaim> = namespace.api();
-        let (how, which) = (DeleteParams::default(), ListParams::default());
-        claims.delete_collection(&how, &which).await.expect("claims can be deleted");
         pool["spec"]["storage"] = json!({"size": "1Gi"});
         namespace.apply(&pool).await.expect("a pool can be applied");
         namespace.until_ready("Table", "notes").await;
         App::start(namespace, "notes", "100").await.succeeds("an application works").await;
+
+        let storage = json!({"size": "1Gi", "storageClassName": MISSING});
+        let spec = json!({
+            "tables": ["notes=moved"],
+            "storage": storage,
+            "nodeSelector": {"topology.kubernetes.io/zone": "zone-b"},
+            "tolerations": [{"key": "batch", "operator": "Exists"}],
+            "env": [{"name": "NO_PROXY", "value": ".svc"}],
+            "podMetadata": {"labels": {"team": "shop"}},
+            "resources": {"requests": {"cpu": 0.05}},
+        });
+        let mut migration = object("Migration", "notes", spec);
+        namespace.apply(&migration).await.expect("a migration can be applied");
+        until_it_says_what_is_missing(namespace, "Migration", "notes").await;
+        migration["spec"]["storage"]["storageClassName"] = json!("standard");
+        namespace.apply(&migration).await.expect("it can be corrected");
+        namespace.until_ready("Migration", "notes").await;
+        let pod = json!(namespace.api::<Pod>().get("migration-notes").await.expect("it runs"));
+        for setting in ["zone-b", "batch", "NO_PROXY", "team", "50m"] {
+            assert!(pod.to_string().contains(&format!("{setting:?}")), "{setting}: {pod}");
+        }
+        migration["spec"]["storage"] = storage;
+        namespace.apply(&migration).await.expect("it can be changed");
+        until_says(
+            namespace,
+            ("Migration", "notes"),
+            "MigrationFailed",
+            "set storageClassName back",
+        )
+        .await;
     })
     .await;
 }

@@ -18,7 +18,7 @@ use crate::{operator, pool};
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
 #[tokio::test]
-async fn databases_are_upgraded_one_at_a_time_and_none_after_one_that_fails() {
+async fn databases_are_upgraded_one_at_a_time_in_their_windows_and_none_after_one_that_fails() {
     in_namespace("e2e-rollout-a", async |one| {
         in_namespace("e2e-rollout-b", async |other| Box::pin(upgrade([one, other])).await).await;
     })
@@ -53,9 +53,19 @@ async fn upgrade(both: [&Namespace; 2]) {
     assert!(!tags(waiting).await.contains("missing"));
     assert_eq!(uids(waiting).await, nodes);
 
+    let leap_day = json!({"schedule": "0 0 29 2 *", "duration": "1m"});
+    pool::change(waiting, json!({"upgradeWindow": leap_day})).await;
     let next = pool::next_image();
     let (repository, tag) = next.rsplit_once(':').expect("it has a tag");
     install(&[&format!("--set=node.image.repository={repository},node.image.tag={tag}")]);
+    pool::until_some(failing, "a node of the first has the image", |node| image(node) == next)
+        .await;
+    failing.until_ready("NodePool", "default").await;
+    // A reconciliation that is surely later.
+    pool::change(waiting, json!({"upgradeWindow": {"timeZone": "Asia/Tokyo"}})).await;
+    assert!(ready(waiting).await["message"].to_string().contains("window that opens at"));
+    assert_eq!(uids(waiting).await, nodes);
+    pool::edit(waiting, json!({"upgradeWindow": {"schedule": "* * * * *"}})).await;
     let is_begun = async {
         let mut looks = interval(LOOK_EVERY);
         while !tags(waiting).await.contains(tag) {

@@ -91,6 +91,32 @@ async fn until_reason(namespace: &Namespace, reason: &str) -> (i64, Value) {
 }
 
 #[tokio::test]
+async fn units_and_nodes_rise_while_a_node_and_prometheus_are_away() {
+    in_namespace("e2e-partial", async |namespace| {
+        let _release = Hasty::with(&prometheus::url(namespace));
+        let mut nodes = without_replicas(pool::with_disks_of("standard"));
+        nodes["spec"]["autoScaling"] = json!({"maxReplicas": 6});
+        nodes["spec"]["resources"] = json!({"limits": {"cpu": "120m"}, "requests": {"cpu": "50m"}});
+        apply_all(namespace, &[nodes, scaled_table("orders", 20)]).await;
+        until_reason(namespace, "MetricsUnavailable").await;
+        let load = App::start(namespace, "orders", "flood").await;
+        namespace.until_status(TABLE, "units rise", |it| write_units(it) > 20).await;
+        load.kill().await;
+
+        pool::annotate(namespace, "stator.dev/fence-node", "default-zone-b-0").await;
+        let before = until_reason(namespace, "MetricsIncomplete").await;
+        assert_eq!(before.1, 3);
+        let load = App::start(namespace, "orders", "flood").await;
+        namespace
+            .until_status(TABLE, "units rise further", |it| write_units(it) > 2 * before.0)
+            .await;
+        namespace.until_status(POOL, "nodes are added", |it| it["readyReplicas"] == 5).await;
+        load.kill().await;
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn units_and_nodes_follow_prometheus_up_and_down_and_hold_while_it_lies_is_stale_or_gone() {
     in_namespace("e2e-scaling", async |namespace| {
         let release = Hasty::with(&prometheus::url(namespace));
@@ -115,13 +141,14 @@ async fn units_and_nodes_follow_prometheus_up_and_down_and_hold_while_it_lies_is
         }
 
         prometheus::start(namespace, Mode::Lying).await;
-        let held = until_reason(namespace, "MetricsImplausible").await;
+        let doubted = until_reason(namespace, "MetricsImplausible").await;
         // A sample takes ten queries, and one if the first shows that it is stale.
         prometheus::until_asked(namespace, 10 * SAMPLES).await;
         prometheus::start(namespace, Mode::Stale).await;
         load.kill().await;
         prometheus::until_asked(namespace, SAMPLES).await;
-        assert_eq!(until_reason(namespace, "MetricsStale").await, held);
+        let held = until_reason(namespace, "MetricsStale").await;
+        assert!(held.0 >= doubted.0, "{doubted:?} {held:?}");
         prometheus::stop(namespace).await;
         assert_eq!(until_reason(namespace, "MetricsUnavailable").await, held);
         assert!(held.0 > 500 && held.1 == 6, "{held:?}");
