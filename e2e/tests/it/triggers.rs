@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use aws_sdk_dynamodb::primitives::DateTimeFormat;
+use reqwest::Method;
 use serde_json::{Value, json};
 use stator_e2e::cluster::{Cluster, free_addresses};
 use stator_e2e::run::cases;
@@ -120,6 +121,15 @@ impl Dev {
         (is_well, printed.pointer("/triggers/0").cloned().unwrap_or(printed))
     }
 
+    /// Whether the admin API takes a request about a trigger, as the operator sends it.
+    async fn send(&self, method: Method, name: &str, body: &Value) -> bool {
+        let client = reqwest::Client::builder().no_proxy().tls_certs_only([]).build();
+        let url = format!("http://{}/v1/triggers/{name}", self.0.admin_address());
+        let request = client.expect("it needs nothing").request(method, url).body(body.to_string());
+        let answer = request.header("content-type", "application/json").send().await;
+        answer.expect("it answers").status().is_success()
+    }
+
     async fn write(&self, keys: &str) {
         for key in keys.split(' ') {
             assert!(count_up(&self.0.client, key).await);
@@ -175,6 +185,30 @@ async fn a_trigger_filters_pauses_replays_and_outlives_its_process() {
 }
 
 #[tokio::test]
+async fn a_released_trigger_keeps_its_position_and_gives_way_to_others() {
+    let (dev, mut service) = (Dev::start().await, Service::start().await);
+    let settings = json!({"target": service.target(), "startingPosition": "LATEST"});
+    let release = async |dev: &Dev| {
+        assert!(dev.send(Method::PATCH, NAME, &json!("release")).await);
+        dev.until_listed(|it| it["state"] == "Disabled" && it["released"].is_u64()).await
+    };
+    dev.apply(&settings, &json!({})).await;
+    let first = release(&dev).await;
+    dev.write("a b").await;
+    let dev = Dev(Database::on(dev.0.stop().await).await);
+    assert_eq!(release(&dev).await["released"], first["released"]);
+    service.until("").await;
+    assert!(dev.apply(&settings, &json!({})).await.1["released"].is_null());
+    service.until("a1 b1").await;
+
+    let declared = json!({"spec": release(&dev).await["spec"]});
+    for number in 0..20 {
+        assert!(dev.send(Method::PUT, &format!("other-{number}"), &declared).await);
+    }
+    assert!(!dev.send(Method::PUT, NAME, &declared).await, "its place is taken");
+}
+
+#[tokio::test]
 async fn a_record_that_fails_goes_to_the_store_alone_and_is_sent_again() {
     let (dev, mut service) = (Dev::start().await, Service::start().await);
     dev.write("a b poison a c").await;
@@ -208,6 +242,39 @@ async fn a_record_that_fails_goes_to_the_store_alone_and_is_sent_again() {
         assert!(is_well && run["sent"] == batches && run["total"] == batches, "{run}");
     }
     service.until("poison1").await;
+}
+
+#[tokio::test]
+async fn what_is_too_large_is_halved_and_blocks_neither_target_nor_destination() {
+    let dev = Dev::start().await;
+    let limited = |status| {
+        Scripted::start(move |request| match request.len() > 3_000 {
+            true => (413, String::new()),
+            false => (if request.contains(POISON) { status } else { 200 }, String::new()),
+        })
+    };
+    let (service, failures) = (limited(500).await, limited(200).await);
+    let huge = "huge".repeat(500);
+    dev.write(&format!("a b c d e f g h {huge} poison last")).await;
+    let to = |server: &Scripted| json!({"http": {"url": format!("http://{}", server.address)}});
+    let settings = json!({
+        "target": to(&service),
+        "maximumRetryAttempts": 0,
+        "bisectBatchOnFunctionError": true,
+        "destinationConfig": {"onFailure": {"target": to(&failures)}},
+    });
+    dev.apply(&settings, &json!({})).await;
+    let taken = |server: &Scripted, text: &str| -> Vec<String> {
+        server.requests_with(text).into_iter().filter(|it| it.len() <= 3_000).collect()
+    };
+    let has = |key: &str| {
+        taken(&service, &format!("{{\"S\":{key:?}}}")).iter().any(|it| !it.contains(POISON))
+    };
+    eventually("the last change", LIMIT, async || has("last").then_some(())).await;
+    assert!("a b c d e f g h".split(' ').all(has));
+    let [large, failed] = &taken(&failures, "requestContext")[..] else { panic!("not two") };
+    assert!(large.contains("RecordTooLarge") && !large.contains("payload"), "{large}");
+    assert!(failed.contains("RetryAttemptsExhausted") && failed.contains(POISON), "{failed}");
 }
 
 #[tokio::test]

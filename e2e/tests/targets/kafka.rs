@@ -1,13 +1,17 @@
 //! A broker that is its own controller. Triggers reach it with TLS and SASL, the test without.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::net::Ipv4Addr;
 
+use aws_sdk_dynamodb::types::AttributeValue;
 use serde_json::{Value, json};
 use stator_e2e::certificates::Authority;
 use stator_e2e::cluster::free_addresses;
 use stator_e2e::run::cases;
-use stator_e2e::triggers::{LIMIT, SECRET, Target, assert_delivered_through_faults, count_up};
+use stator_e2e::triggers::{
+    LIMIT, SECRET, TABLE, Target, assert_delivered_through_faults, change, count_up,
+};
 use stator_e2e::wait::until_ok;
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
@@ -114,6 +118,42 @@ impl Target for Broker {
         );
         until_listening(&format!("{}:9094", self.host)).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_record_that_is_too_large_is_given_up_alone_and_a_hot_item_keeps_its_order() {
+    let (mut cluster, mut broker) = tokio::join!(cluster(), Broker::new());
+    let (client, mut expected) = (cluster.retrying_client(), Vec::new());
+    for count in 1..=200 {
+        assert!(count_up(&client, "hot").await);
+        expected.push(("hot".to_owned(), count));
+        if [100, 101].contains(&count) {
+            let put =
+                client.put_item().table_name(TABLE).item("pk", AttributeValue::S("large".into()));
+            let put = put.item("n", AttributeValue::N(count.to_string()));
+            put.item("bytes", AttributeValue::B(vec![7; 400_000].into()))
+                .send()
+                .await
+                .expect("it fits");
+        }
+    }
+    // The second one has two images.
+    expected.push(("large".to_owned(), 100));
+    let login = json!({"username": "stator", "password": PASSWORD});
+    apply(&mut cluster, &broker.settings(TOPIC, "PLAIN"), &login).await.ok();
+    until_ok(LIMIT, async || {
+        let mut seen = BTreeSet::new();
+        let mut first: Vec<_> = broker
+            .records()
+            .await
+            .iter()
+            .map(change)
+            .filter(|it| seen.insert(it.clone()))
+            .collect();
+        first.sort_by(|one, other| one.0.cmp(&other.0));
+        (first == expected).then_some(()).ok_or_else(|| format!("{first:?}"))
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -23,7 +23,7 @@ pub enum Call {
         /// The body.
         body: Bytes,
     },
-    /// To Kafka or Kinesis. No two have the same key.
+    /// To Kafka or Kinesis. Two have the same key only if the target keeps their order.
     Messages(Vec<Message>),
     /// Nothing: it only shows whether the target is there.
     Probe,
@@ -51,6 +51,38 @@ pub enum Answer {
     Unanswered(String),
     /// The target is away or busy, or is not set up for it. Only the age of the records ends such attempts.
     Unavailable(String),
+    /// The target takes no call of that size. That uses no attempt.
+    TooLarge(String),
+    /// Whether the target has taken each message, and its answer to the others.
+    Partly(Vec<bool>, Box<Self>),
+}
+
+impl Answer {
+    /// The answer to a call of which each message has its own. `None` stands for one that is taken.
+    pub fn of_each(each: Vec<Option<Self>>) -> Self {
+        let is_taken = each.iter().map(Option::is_none).collect();
+        // Size first: no other answer would end by itself while such a message is there.
+        let refusal = each.into_iter().flatten().min_by_key(|it| !matches!(it, Self::TooLarge(_)));
+        refusal.map_or(Self::Taken(Bytes::new()), |it| Self::Partly(is_taken, Box::new(it)))
+    }
+
+    /// Why not all of the call is taken, if it is not.
+    pub fn problem(&self) -> Option<&str> {
+        match self {
+            Self::Taken(_) => None,
+            Self::Failed(why)
+            | Self::Unanswered(why)
+            | Self::Unavailable(why)
+            | Self::TooLarge(why) => Some(why),
+            Self::Partly(_, rest) => rest.problem(),
+        }
+    }
+
+    /// Whether the size of the call, or of a message, was refused.
+    pub fn is_too_large(&self) -> bool {
+        matches!(self, Self::TooLarge(_))
+            || matches!(self, Self::Partly(_, rest) if rest.is_too_large())
+    }
 }
 
 impl Call {

@@ -1,9 +1,9 @@
 //! The way of some records to a target: their calls, and what follows from each answer.
 //!
-//! Records of one item are in one delivery, in their order. A delivery makes one call at a time, and sends a record only when all that
-//! are before it are taken or given up.
+//! Records of one item are in one delivery, in their order. A delivery makes one call at a time, and for each item it goes on from
+//! the first record that is neither taken nor given up.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{HashMap, HashSet, VecDeque};
 
 use stator_model::{UnixMillis, planted};
 
@@ -20,7 +20,7 @@ pub struct Delivery<'a> {
     batches: VecDeque<Batch>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Batch {
     /// Never empty.
     records: Vec<Record>,
@@ -28,6 +28,22 @@ struct Batch {
     calls: u32,
     /// Why the last call has failed.
     problem: Option<String>,
+    /// It is one record, whose size the target has refused.
+    is_too_large: bool,
+}
+
+impl Batch {
+    /// Removes the records that are taken, except those behind one of their item that is not. Returns how many.
+    fn remove_taken(&mut self, is_taken: &[bool]) -> usize {
+        let (before, mut is_taken, mut held) =
+            (self.records.len(), is_taken.iter(), HashSet::new());
+        self.records.retain(|record| {
+            let stays = is_taken.next() != Some(&true) || held.contains(&record.key);
+            held.extend(stays.then(|| record.key.clone()));
+            stays
+        });
+        before - self.records.len()
+    }
 }
 
 /// What a delivery needs next.
@@ -58,13 +74,13 @@ impl<'a> Delivery<'a> {
 
     /// One delivery for all of these records.
     pub fn of(records: Vec<Record>, settings: &'a Settings) -> Self {
-        let rounds = if settings.target.is_log() { rounds(records) } else { vec![records] };
+        let rounds = if settings.target.keeps_order() { vec![records] } else { rounds(records) };
         let mut batches: VecDeque<Batch> = VecDeque::new();
         for round in rounds {
             let (mut room, mut bytes) = (0, 0);
             for record in round {
                 if room == 0 || bytes + record.json.len() > CALL_BYTES {
-                    batches.push_back(Batch { records: Vec::new(), calls: 0, problem: None });
+                    batches.push_back(Batch::default());
                     (room, bytes) = (settings.per_call(), 0);
                 }
                 (room, bytes) = (room - 1, bytes + record.json.len());
@@ -81,6 +97,7 @@ impl<'a> Delivery<'a> {
         let Some(batch) = self.batches.front() else { return Step::Done };
         let old = batch.records.partition_point(|it| it.at.millis() < oldest);
         let (count, cause) = match self.settings.retries {
+            _ if batch.is_too_large => (1, Cause::RecordTooLarge),
             Some(retries) if batch.calls > retries => {
                 (batch.records.len(), Cause::RetryAttemptsExhausted)
             }
@@ -93,37 +110,53 @@ impl<'a> Delivery<'a> {
         Step::GiveUp(Failure { records: self.take(count), cause, calls, problem })
     }
 
-    /// Takes the answer to the call that it needed. Returns how many records are delivered by it, and why not all are.
+    /// Takes the answer to the call that it needed. Returns how many records are delivered by it, and what has gone wrong. Nothing has
+    /// if the call is only made smaller, or a busy target has taken a part.
     pub fn answered(&mut self, answer: Answer) -> (usize, Option<String>) {
         let Some(batch) = self.batches.front_mut() else { return (0, None) };
-        let all = batch.records.len();
-        let (taken, problem) = match answer {
+        let sent = batch.records.len();
+        let (is_taken, rest) = match answer {
             Answer::Taken(body) if self.settings.reports_failures => {
-                let skipped = usize::from(planted!(FailedRecordSkipped));
+                let count =
+                    passed(&body, &batch.records) + usize::from(planted!(FailedRecordSkipped));
                 (
-                    (passed(&body, &batch.records) + skipped).min(all),
-                    "its answer reports records as failed".to_owned(),
+                    vec![true; count],
+                    Answer::Failed("its answer reports records as failed".to_owned()),
                 )
             }
-            Answer::Taken(_) => (all, String::new()),
-            Answer::Failed(why) | Answer::Unanswered(why) => (0, why),
-            Answer::Unavailable(why) => {
-                batch.problem = Some(why.clone());
-                return (0, Some(why));
+            Answer::Taken(_) => (vec![true; sent], answer),
+            Answer::Partly(is_taken, rest) => (is_taken, *rest),
+            Answer::Failed(_)
+            | Answer::Unanswered(_)
+            | Answer::Unavailable(_)
+            | Answer::TooLarge(_) => (Vec::new(), answer),
+        };
+        let delivered = batch.remove_taken(&is_taken);
+        if batch.records.is_empty() {
+            self.batches.pop_front();
+            return (delivered, None);
+        }
+        batch.problem = rest.problem().map(str::to_owned);
+        let (is_harm, halves) = match rest {
+            Answer::Unavailable(_) => (delivered == 0, false),
+            Answer::TooLarge(_) => {
+                batch.is_too_large = sent == 1;
+                (sent == 1, true)
+            }
+            // To make a batch smaller uses no attempt.
+            _ if self.settings.bisects && sent > 1 => (true, delivered == 0),
+            Answer::Failed(_) | Answer::Unanswered(_) | Answer::Taken(_) | Answer::Partly(..) => {
+                batch.calls += 1;
+                (true, false)
             }
         };
-        batch.problem = Some(problem.clone());
-        // To make a batch smaller uses no attempt.
-        if !self.settings.bisects || all == 1 {
-            batch.calls += 1;
-        } else if taken == 0 {
-            let first = batch.records.drain(..all / 2).collect();
-            let first =
-                Batch { records: first, calls: batch.calls, problem: batch.problem.clone() };
+        let problem = batch.problem.clone().filter(|_| is_harm);
+        if halves && batch.records.len() > 1 {
+            let records = batch.records.drain(..batch.records.len() / 2).collect();
+            let first = Batch { records, problem: batch.problem.clone(), ..*batch };
             self.batches.push_front(first);
         }
-        self.take(taken);
-        (taken, (taken < all).then_some(problem))
+        (delivered, problem)
     }
 
     /// Removes the first records of the first batch.
@@ -134,7 +167,7 @@ impl<'a> Delivery<'a> {
     }
 }
 
-/// The first change of each item, then the second of each, and so on. A log may store a message and fail on the one before it.
+/// The first change of each item, then the second of each, and so on.
 fn rounds(records: Vec<Record>) -> Vec<Vec<Record>> {
     let (mut rounds, mut seen) = (Vec::<Vec<Record>>::new(), HashMap::new());
     for record in records {
@@ -217,6 +250,48 @@ mod tests {
     }
 
     #[test]
+    fn a_call_that_is_too_large_is_halved_without_an_attempt_and_such_a_record_given_up() {
+        let settings = settings(&json!({"maximumRetryAttempts": 0})).unwrap();
+        let mut delivery = Delivery::of((0..4).map(|it| record(it, 0)).collect(), &settings);
+        let mut steps = Vec::new();
+        loop {
+            let sent = match delivery.next(UnixMillis(0)) {
+                Step::Done => break,
+                Step::GiveUp(it) => {
+                    steps.push(format!("{:?}{:?}x{}", it.cause, ids(&it.records), it.calls));
+                    continue;
+                }
+                Step::Send(records) => ids(records),
+            };
+            let fits = sent.len() <= 2 && !sent.contains(&2);
+            let answer =
+                if fits { Answer::Taken(Bytes::new()) } else { Answer::TooLarge("413".into()) };
+            steps.push(format!("{sent:?}{}", delivery.answered(answer).1.unwrap_or_default()));
+        }
+        assert_eq!(steps.join(" "), "[0, 1, 2, 3] [0, 1] [2, 3] [2]413 RecordTooLarge[2]x0 [3]");
+    }
+
+    #[test]
+    fn each_item_goes_on_from_its_first_record_that_was_not_taken() {
+        let kafka = json!({"target": {"kafka": {"brokers": ["a:1"], "topic": "t"}}, "maximumRetryAttempts": 0});
+        let settings = settings(&kafka).unwrap();
+        let records =
+            (0..).zip([7, 8, 7, 8, 7]).map(|(number, item)| record(number, item)).collect();
+        let mut delivery = Delivery::of(records, &settings);
+        assert!(matches!(delivery.next(UnixMillis(0)), Step::Send([_, _, _, _, _])));
+        let busy = || Some(Answer::Unavailable("busy".into()));
+        assert_eq!(
+            delivery.answered(Answer::of_each(vec![None, None, busy(), None, None])),
+            (3, None)
+        );
+        assert!(matches!(delivery.next(UnixMillis(0)), Step::Send(rest) if ids(rest) == [2, 4]));
+        assert_eq!(
+            delivery.answered(Answer::of_each(vec![busy(), None])),
+            (0, Some("busy".into()))
+        );
+    }
+
+    #[test]
     fn only_age_ends_the_calls_to_a_target_that_is_away() {
         let settings = settings(&json!({"maximumRetryAttempts": 0})).unwrap();
         let mut delivery = Delivery::of(vec![record(0, 0)], &settings);
@@ -239,12 +314,12 @@ mod tests {
         #[test]
         fn each_record_is_taken_or_given_up_once_and_in_the_order_of_its_item(
             items in prop::collection::vec(0..5_u8, 1..40),
-            answers in prop::collection::vec(0..4_u8, 0..60),
+            answers in prop::collection::vec((0..7_u8, any::<u8>()), 0..60),
             (lanes, size, retries, bisects, is_log) in (1..4, 1..9, -1..2, any::<bool>(), any::<bool>()),
         ) {
             let mut fields = json!({"parallelizationFactor": lanes, "batchSize": size, "maximumRetryAttempts": retries, "bisectBatchOnFunctionError": bisects});
             if is_log {
-                fields["target"] = json!({"kafka": {"brokers": ["a:1"], "topic": "t"}});
+                fields["target"] = json!({"kinesis": {"streamARN": "arn:aws:kinesis:here-1:1:stream/s"}});
             }
             let (settings, mut answers, mut ended) = (settings(&fields).unwrap(), answers.into_iter(), Vec::new());
             let records: Vec<_> = (0..).zip(items).map(|(number, item)| record(number, item)).collect();
@@ -257,12 +332,14 @@ mod tests {
                     Step::Send(sent) => {
                         let (sent, keys) = (sent.to_vec(), sent.iter().map(|it| &it.key).collect::<BTreeSet<_>>().len());
                         prop_assert!(sent.len() <= settings.batch_size && (!is_log || keys == sent.len()));
-                        let (taken, _) = delivery.answered(match answers.next() {
-                            Some(0) => Answer::Failed(String::new()),
-                            Some(1) => Answer::Unavailable(String::new()),
-                            _ => Answer::Taken(Bytes::new()),
-                        });
-                        ended.extend(sent.into_iter().take(taken));
+                        let (kind, bits) = answers.next().unwrap_or((u8::MAX, 0));
+                        let refusal = [Answer::Failed, Answer::Unavailable, Answer::TooLarge].get(usize::from(kind / 2)).map(|it| it(String::new()));
+                        let is_partial = is_log && kind % 2 == 1;
+                        let each: Vec<_> = (0..sent.len()).map(|at| refusal.clone().filter(|_| !is_partial || bits >> at & 1 == 1)).collect();
+                        let taken: Vec<_> = sent.into_iter().zip(&each).filter(|(_, refusal)| refusal.is_none()).map(|it| it.0).collect();
+                        let answer = refusal.filter(|_| !is_partial).unwrap_or_else(|| Answer::of_each(each));
+                        prop_assert_eq!(delivery.answered(answer).0, taken.len());
+                        ended.extend(taken);
                     }
                 }
                 all.insert(0, delivery);

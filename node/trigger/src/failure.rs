@@ -1,7 +1,7 @@
 //! Records that are given up, and the document that a destination for failures gets of them.
 
 use bytes::Bytes;
-use serde_json::json;
+use serde_json::{Value, json};
 use stator_model::UnixMillis;
 
 use crate::Record;
@@ -21,13 +21,15 @@ pub struct Failure {
     pub problem: Option<String>,
 }
 
-/// Why records are given up, in Lambda's words.
+/// Why records are given up, in Lambda's words where it has any.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {
     /// They have had all their attempts.
     RetryAttemptsExhausted,
     /// They are too old.
     RecordAgeExceeded,
+    /// The target refuses its size, even alone.
+    RecordTooLarge,
 }
 
 impl Failure {
@@ -45,13 +47,31 @@ impl Failure {
         )
     }
 
-    /// Lambda's record of a failure, with the event as `payload`. `function` is the address of the target, `shard` the id of the first.
+    /// Takes the later half of its records away; `None` if it has only one.
+    pub fn split(&mut self) -> Option<Self> {
+        let half = Some(self.records.len() / 2).filter(|it| *it > 0)?;
+        Some(Self { records: self.records.split_off(half), problem: self.problem.clone(), ..*self })
+    }
+
+    /// Its [summary](Self::summary), with the event as `payload`.
     pub fn document(&self, function: &str, shard: &str, now: UnixMillis) -> Bytes {
+        let mut document = self.describe(function, shard, now);
+        let payload = String::from_utf8_lossy(&lambda_event(&self.records)).into();
+        document.as_object_mut().map(|fields| fields.insert("payload".to_owned(), payload));
+        document.to_string().into()
+    }
+
+    /// Lambda's record of a failure. `function` is the address of the target, `shard` the id of the first.
+    pub fn summary(&self, function: &str, shard: &str, now: UnixMillis) -> Bytes {
+        self.describe(function, shard, now).to_string().into()
+    }
+
+    fn describe(&self, function: &str, shard: &str, now: UnixMillis) -> Value {
         let (first, last) = (self.records.first(), self.records.last());
         let time =
             |record: Option<&Record>| record.map(|it| it.at.millis().whole_second().to_string());
         let stream = first.and_then(|it| Some(parse(&it.json)?.get_mut("eventSourceARN")?.take()));
-        let document = json!({
+        json!({
             "version": "1.0",
             "timestamp": now.to_string(),
             "requestContext": {
@@ -70,9 +90,7 @@ impl Failure {
                 "batchSize": self.records.len(),
                 "streamArn": stream,
             },
-            "payload": String::from_utf8_lossy(&lambda_event(&self.records)),
-        });
-        document.to_string().into()
+        })
     }
 
     /// The records in such a document; `None` if it is none.

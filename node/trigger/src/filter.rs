@@ -78,16 +78,12 @@ impl Pattern {
     fn matches(&self, value: &Value) -> bool {
         self.0.iter().all(|condition| match condition {
             Condition::Any(all) => all.iter().any(|it| it.matches(value)),
-            Condition::Below(name, pattern) => match value.get(name) {
-                Some(Value::Array(all)) if !all.is_empty() => {
-                    all.iter().any(|it| pattern.matches(it))
-                }
-                below => pattern.matches(below.unwrap_or(&Value::Null)),
+            Condition::Below(path, pattern) => match values_at(value, path).as_slice() {
+                [] => pattern.matches(&Value::Null),
+                all => all.iter().any(|it| pattern.matches(it)),
             },
-            Condition::Field(name, tests) => {
-                let all = value.get(name).map_or(&[][..], |it| {
-                    it.as_array().map_or(std::slice::from_ref(it), Vec::as_slice)
-                });
+            Condition::Field(path, tests) => {
+                let all = values_at(value, path);
                 // Only a leaf exists.
                 let leaves = || all.iter().filter(|it| !it.is_object());
                 let is_absent = leaves().next().is_none();
@@ -98,6 +94,19 @@ impl Pattern {
             }
         })
     }
+}
+
+/// The values at a name, or at several with dots between them. A name may have dots itself. A list stands for its elements.
+fn values_at<'a>(value: &'a Value, path: &str) -> Vec<&'a Value> {
+    let field = |name: &str| {
+        let found = value.get(name);
+        found.map_or(&[][..], |it| it.as_array().map_or(std::slice::from_ref(it), Vec::as_slice))
+    };
+    let splits =
+        path.match_indices('.').filter_map(|(at, _)| path.get(..at).zip(path.get(at + 1..)));
+    let below =
+        splits.flat_map(|(name, rest)| field(name).iter().flat_map(|it| values_at(it, rest)));
+    field(path).iter().chain(below).collect()
 }
 
 impl Test {
@@ -166,7 +175,7 @@ mod tests {
     use super::*;
 
     const RECORD: &str = r#"{"eventName":"MODIFY","dynamodb":{"ApproximateCreationDateTime":5,"NewImage":{
-        "a":{"S":"Hello"},"n":{"N":"3"},"set":{"SS":["x","y"]},"list":{"L":[{"S":"one"},{"S":"two"}]},"ok":{"BOOL":true}}}}"#;
+        "a":{"S":"Hello"},"a.b":{"S":"dot"},"n":{"N":"3"},"set":{"SS":["x","y"]},"list":{"L":[{"S":"one"},{"S":"two"}]},"ok":{"BOOL":true}}}}"#;
 
     fn matches(patterns: &[&str]) -> bool {
         let mut filter = Filter::default();
@@ -179,6 +188,10 @@ mod tests {
         for (image, expected) in [
             (r#"{"a":{"S":["x","Hello"]}}"#, true),
             (r#"{"a":["Hello"]}"#, false),
+            (r#"{"a.S":["Hello"],"list.L.S":["two"],"a.b.S":["dot"],"a.b":{"S":["dot"]}}"#, true),
+            (r#"{"a.S":["x"]}"#, false),
+            (r#"{"a.S":[{"exists":false}]}"#, false),
+            (r#"{"gone.S":[{"exists":false}]}"#, true),
             (r#"{"a":[{"exists":true}]}"#, false),
             (r#"{"a":{"S":[{"exists":true}]},"gone":{"S":[{"exists":false}]}}"#, true),
             (r#"{"a":{"S":[{"exists":false}]}}"#, false),
@@ -199,6 +212,7 @@ mod tests {
                 "{image}"
             );
         }
+        assert!(matches(&[r#"{"dynamodb.NewImage.a.S":["Hello"]}"#]));
         let time = |test: &str| {
             format!(r#"{{"dynamodb":{{"ApproximateCreationDateTime":[{{"numeric":{test}}}]}}}}"#)
         };

@@ -5,7 +5,7 @@
 //! change log ──► Record ──filter──► Delivery ──► Call ──► the target ──► Answer ──► Delivery: go on, retry, halve or give up
 //! ```
 //!
-//! `stator_coordinator::triggers` runs that at the leader of each partition, and `stator_target` makes the calls.
+//! `stator_coordinator::triggers` runs that at the leader of each partition, and `stator_trigger_client` makes the calls.
 
 pub mod address;
 mod call;

@@ -171,6 +171,11 @@ impl Target {
         }
     }
 
+    /// Whether the records of one item keep their order within a call.
+    pub(crate) const fn keeps_order(&self) -> bool {
+        !matches!(self.protocol, Protocol::Kinesis(_))
+    }
+
     /// Whether each record is a message of its own, which may be stored although one before it is not.
     pub const fn is_log(&self) -> bool {
         matches!(self.protocol, Protocol::Kafka(_) | Protocol::Kinesis(_))

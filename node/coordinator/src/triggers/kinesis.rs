@@ -30,7 +30,7 @@ pub(super) fn spec(
         starting_position: StartingPosition::Latest,
         target: TargetSpec { kinesis: Some(kinesis), secret_name, ..TargetSpec::default() },
         batch_size: Some(500),
-        // Only a record that is too large uses attempts. It must not hold up the others for a day.
+        // Only a record that the stream finds invalid uses attempts. It must not hold up the others for a day.
         maximum_retry_attempts: Some(2),
         bisect_batch_on_function_error: Some(true),
         ..TriggerSpec::default()

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use stator_archive::Bucket;
 use stator_model::{DEFAULT_STORE, UnixMillis, planted};
 use stator_operation::streams::shard_id;
@@ -102,52 +103,65 @@ pub(super) async fn call(
     Some(answer)
 }
 
-/// Returns once the destination for failures has the records, if there is one.
+/// Returns once the destination for failures has the records, if there is one. What is too large for it is halved.
 async fn give_up<E: Environment>(follower: &Follower<'_, E>, failure: Failure) -> Option<()> {
-    let (env, subscriber, count) =
-        (follower.env, &follower.subscriber, failure.records.len() as u64);
-    let why = format!(
-        "{:?}: {}",
-        failure.cause,
-        failure.problem.as_deref().unwrap_or("they were not sent")
-    );
+    let (env, subscriber) = (follower.env, &follower.subscriber);
+    let problem = failure.problem.as_deref().unwrap_or("they were not sent");
+    let why = format!("{:?}: {problem}", failure.cause);
     let Some(destination) = &subscriber.settings.on_failure else {
-        follower.missed(Fate::Discarded, count, format!("discarded; {why}"));
+        follower.missed(Fate::Discarded, failure.records.len() as u64, format!("discarded; {why}"));
         return Some(());
     };
-    let shard = shard_id(failure.records.first()?.shard, follower.handle.partition());
-    let document = failure.document(&subscriber.settings.target.address(), &shard, env.wall());
-    let mut backoff = PAUSES;
+    let (function, mut left) = (subscriber.settings.target.address(), vec![failure]);
+    while let Some(mut failure) = left.pop() {
+        let shard = shard_id(failure.records.first()?.shard, follower.handle.partition());
+        let document = failure.document(&function, &shard, env.wall());
+        if divert(follower, destination, &failure, document).await? {
+            let what = format!("handed to the destination for failures; {why}");
+            follower.missed(Fate::Diverted, failure.records.len() as u64, what);
+        } else if let Some(later) = failure.split() {
+            left.extend([later, failure]);
+        } else {
+            let summary = failure.summary(&function, &shard, env.wall());
+            divert(follower, destination, &failure, summary).await?;
+            let what = format!("discarded, and too large for the destination for failures; {why}");
+            follower.missed(Fate::Discarded, 1, what);
+        }
+    }
+    Some(())
+}
+
+/// Tries until the destination for failures has a document, or refuses its size. Returns whether it has.
+async fn divert<E: Environment>(
+    follower: &Follower<'_, E>,
+    destination: &OnFailure,
+    failure: &Failure,
+    document: Bytes,
+) -> Option<bool> {
+    let (env, mut backoff) = (follower.env, PAUSES);
     while follower.is_wanted() {
-        let stored = match destination {
+        let problem = match destination {
             OnFailure::Store(store) => {
-                let name = format!("{}/{}", folder(env, &subscriber.name), failure.object_name());
-                async {
+                let name =
+                    format!("{}/{}", folder(env, &follower.subscriber.name), failure.object_name());
+                let put = async {
                     bucket(env, store)?
                         .put(&name, document.clone())
                         .await
                         .map_err(|it| it.to_string())
-                }
-                .await
+                };
+                put.await.err()
             }
             OnFailure::Target(target) => {
                 let call = Call::of_document(failure.id(), document.clone(), target);
-                match self::call(env, target, &call, || follower.is_wanted()).await? {
-                    Answer::Taken(_) => Ok(()),
-                    Answer::Failed(why) | Answer::Unanswered(why) | Answer::Unavailable(why) => {
-                        Err(why)
-                    }
+                let answer = self::call(env, target, &call, || follower.is_wanted()).await?;
+                if answer.is_too_large() {
+                    return Some(false);
                 }
+                answer.problem().map(str::to_owned)
             }
         };
-        let Err(problem) = stored else {
-            follower.missed(
-                Fate::Diverted,
-                count,
-                format!("handed to the destination for failures; {why}"),
-            );
-            return Some(());
-        };
+        let Some(problem) = problem else { return Some(true) };
         failed(follower, format!("the destination for failures: {problem}"));
         backoff.wait(env).await;
     }

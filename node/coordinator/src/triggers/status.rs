@@ -10,7 +10,7 @@ use stator_catalog::{Catalog, NodeState};
 use stator_model::trigger::Subscription;
 use stator_model::{DEFAULT_STORE, TableDescription};
 use stator_replica::trigger;
-use stator_trigger::{Answer, Call, OnFailure, Target};
+use stator_trigger::{Call, OnFailure, Target};
 
 use super::UNREADABLE;
 use super::question::{self, Question};
@@ -178,8 +178,7 @@ pub async fn probed(env: &impl Environment, name: &str) -> Result<Trigger, Failu
 /// Why a target cannot be used, if it cannot.
 pub(super) async fn probe(env: &impl Environment, target: &Arc<Target>) -> Option<String> {
     match within(env, PROBE_TIME, env.call(target, &Call::Probe)).await {
-        Some(Answer::Taken(_)) => None,
-        Some(Answer::Failed(why) | Answer::Unanswered(why) | Answer::Unavailable(why)) => Some(why),
+        Some(answer) => answer.problem().map(str::to_owned),
         None => Some(format!("it has not answered within {} s", PROBE_TIME.as_secs())),
     }
 }

@@ -16,8 +16,8 @@ use stator_operation::{Operation, ServiceInfo};
 use stator_protocol::ApiError;
 use stator_replica::{Event, Published};
 use stator_store::Engine;
-use stator_target::Clients;
 use stator_trigger::{Answer, Call, Target};
+use stator_trigger_client::Clients;
 
 use super::{Node, threads};
 use crate::regions::Kind;

@@ -91,6 +91,7 @@ pub(crate) fn refusal(status: StatusCode, detail: Option<&str>) -> Answer {
     match status.as_u16() {
         300..=399 => Answer::Unavailable(format!("{text}, and no redirect is followed")),
         401 | 403 | 404 | 405 | 408 | 409 | 410 | 429 | 502 | 503 => Answer::Unavailable(text),
+        413 => Answer::TooLarge(text),
         // A gateway has stopped to wait for it.
         504 => Answer::Unanswered(text),
         _ => Answer::Failed(text),

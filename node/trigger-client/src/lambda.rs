@@ -86,6 +86,6 @@ mod tests {
             [404, 429, 500].map(|status| kind(status, false, "{}", false)),
             ["Unavailable"; 3]
         );
-        assert_eq!(kind(413, false, "{}", false), "Failed");
+        assert_eq!(kind(413, false, "{}", false), "TooLarge");
     }
 }

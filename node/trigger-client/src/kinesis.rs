@@ -1,7 +1,5 @@
 //! PutRecords of Kinesis.
 
-use std::time::Duration;
-
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
 use bytes::Bytes;
@@ -11,8 +9,8 @@ use stator_trigger::{Answer, Aws, Message};
 use crate::aws::{Signer, text};
 use crate::web::Web;
 
-/// The pauses after which the records are put again that a shard was too busy for. After the last, the whole call is repeated.
-const PAUSES_MILLIS: [u64; 4] = [0, 50, 200, 700];
+/// What a stream takes in a record, unless it is set to more. It refuses a larger one like any invalid request.
+const RECORD_BYTES: usize = 1 << 20;
 /// The errors that are about the records, and not about the stream.
 const BAD_RECORDS: [&str; 2] = ["ValidationException", "InvalidArgumentException"];
 
@@ -22,33 +20,24 @@ pub(crate) async fn put(
     aws: &Aws,
     messages: &[Message],
 ) -> Result<Answer, Answer> {
-    let (mut left, mut code): (Vec<&Message>, _) = (messages.iter().collect(), String::new());
-    for pause in PAUSES_MILLIS {
-        if pause > 0 {
-            tokio::time::sleep(Duration::from_millis(pause)).await;
-        }
-        let entry = |it: &&Message| json!({"Data": BASE64.encode(&it.value), "PartitionKey": String::from_utf8_lossy(&it.key)});
-        let records: Vec<Value> = left.iter().map(entry).collect();
-        let answer = request(web, signer, aws, "PutRecords", Some(records)).await?;
-        let results =
-            answer.get("Records").and_then(Value::as_array).filter(|it| it.len() == left.len());
-        let results = results
-            .ok_or_else(|| Answer::Unavailable("it does not answer as Kinesis does".to_owned()))?;
-        let failed = left
-            .iter()
-            .zip(results)
-            .filter(|(_, result)| text(result, &["SequenceNumber"]).is_none());
-        code = failed
-            .clone()
-            .find_map(|(_, result)| text(result, &["ErrorCode"]))
-            .unwrap_or_default()
-            .to_owned();
-        left = failed.map(|(message, _)| *message).collect();
-        if left.is_empty() {
-            return Ok(Answer::Taken(Bytes::new()));
-        }
-    }
-    Err(Answer::Unavailable(format!("it refuses some records with {code}")))
+    let entry = |it: &Message| json!({"Data": BASE64.encode(&it.value), "PartitionKey": String::from_utf8_lossy(&it.key)});
+    let records = messages.iter().map(entry).collect();
+    let is_large = messages.iter().any(|it| it.key.len() + it.value.len() > RECORD_BYTES);
+    let answer = match request(web, signer, aws, "PutRecords", Some(records)).await {
+        Err(Answer::Failed(why)) if is_large => return Err(Answer::TooLarge(why)),
+        answer => answer?,
+    };
+    let results = answer.get("Records").and_then(Value::as_array);
+    let results = results
+        .filter(|it| it.len() == messages.len())
+        .ok_or_else(|| Answer::Unavailable("it does not answer as Kinesis does".to_owned()))?;
+    let refusal = |result| {
+        let code: String =
+            text(result, &["ErrorCode"]).unwrap_or_default().chars().take(100).collect();
+        let refused = || Answer::Unavailable(format!("it refuses some records with {code}"));
+        text(result, &["SequenceNumber"]).is_none().then(refused)
+    };
+    Ok(Answer::of_each(results.iter().map(refusal).collect()))
 }
 
 pub(crate) async fn probe(web: &Web, signer: &Signer, aws: &Aws) -> Result<Answer, Answer> {
@@ -88,7 +77,9 @@ async fn request(
         response.status.as_u16(),
         code.chars().take(100).collect::<String>()
     );
-    Err(if BAD_RECORDS.contains(&code) || response.status.as_u16() == 413 {
+    Err(if response.status.as_u16() == 413 {
+        Answer::TooLarge(why)
+    } else if BAD_RECORDS.contains(&code) {
         Answer::Failed(why)
     } else {
         Answer::Unavailable(why)

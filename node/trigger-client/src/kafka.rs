@@ -1,9 +1,10 @@
 //! A producer of Kafka. A message counts once all replicas in sync have it. Its partition follows from its key as with the Java client.
+//!
+//! The producer is idempotent, so it keeps the order of the messages of a partition.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use futures_util::future::join_all;
 use krafka::auth::{AuthConfig, TlsConfig};
 use krafka::error::ErrorCode;
@@ -51,13 +52,13 @@ impl Producer {
                 handles
                     .push(producer.enqueue(record.header("eventID", format!("{id:032x}"))).await?);
             }
-            join_all(handles).await.into_iter().try_for_each(|sent| sent.map(drop))
+            Ok(join_all(handles).await.into_iter().map(Result::err).collect())
         };
-        let Err(error) = sent.await else { return Ok(Answer::Taken(Bytes::new())) };
-        if error.is_fatal() {
+        let errors: Vec<Option<KrafkaError>> = sent.await.unwrap_or_else(|error| vec![Some(error)]);
+        if errors.iter().flatten().any(KrafkaError::is_fatal) {
             self.0.lock().await.take();
         }
-        Err(answer(&error))
+        Ok(Answer::of_each(errors.iter().map(|it| it.as_ref().map(answer)).collect()))
     }
 }
 
@@ -92,6 +93,7 @@ async fn connect(kafka: &Kafka, target: &Target) -> Result<producer::Producer, A
     let producer = client.connect().await.map_err(|error| answer(&error))?.producer();
     let producer = producer
         .acks(Acks::All)
+        .idempotent(true)
         .linger(Duration::ZERO)
         .metrics_push(false)
         .max_request_size(MESSAGE_BYTES);
@@ -104,16 +106,11 @@ async fn connect(kafka: &Kafka, target: &Target) -> Result<producer::Producer, A
 }
 
 fn answer(error: &KrafkaError) -> Answer {
-    let is_about_records = matches!(
-        error,
-        KrafkaError::Broker {
-            code: ErrorCode::MessageTooLarge
-                | ErrorCode::RecordListTooLarge
-                | ErrorCode::InvalidRecord,
-            ..
-        }
-    );
-    if is_about_records {
+    let code = if let KrafkaError::Broker { code, .. } = error { Some(*code) } else { None };
+    let is = |codes: &[ErrorCode]| code.is_some_and(|code| codes.contains(&code));
+    if is(&[ErrorCode::MessageTooLarge, ErrorCode::RecordListTooLarge]) {
+        Answer::TooLarge(error.to_string())
+    } else if is(&[ErrorCode::InvalidRecord]) {
         Answer::Failed(error.to_string())
     } else {
         Answer::Unavailable(error.to_string())
