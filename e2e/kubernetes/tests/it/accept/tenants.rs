@@ -15,6 +15,7 @@ const TABLES_OF_EACH: usize = 50;
 const TRIES: usize = 9;
 
 #[tokio::test]
+#[ignore = "sixty nodes on kind need more than two cores: run it with `--run-ignored all`"]
 async fn a_new_table_is_ready_among_a_thousand_and_the_idle_operator_writes_nothing() {
     in_namespace("e2e-tenant-0", async |first| {
         step("the namespaces of earlier tests are gone", others_are_gone(first)).await;
