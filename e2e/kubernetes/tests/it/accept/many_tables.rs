@@ -7,7 +7,7 @@ use k8s_openapi::api::flowcontrol::v1::FlowSchema;
 use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, Resource, ResourceExt};
 use serde_json::json;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, interval, sleep};
 
 use crate::app::App;
 use crate::counters::Counters;
@@ -70,8 +70,9 @@ pub(super) async fn all_are_ready(namespace: &Namespace) {
         let found = tables.list(&ListParams::default()).await.expect("tables can be listed");
         !found.iter().all(|table| is_ready(Some(table)))
     };
+    let mut looks = interval(Duration::from_secs(1));
     while is_slow().await {
-        sleep(Duration::from_secs(1)).await;
+        looks.tick().await;
     }
 }
 
@@ -94,8 +95,9 @@ async fn has_looked(namespace: &Namespace) -> Pod {
         counters.sum("stator_operator_reconciles_total", "kind=\"Table\"")
     };
     step("it has looked at all tables", async {
+        let mut pace = interval(Duration::from_secs(1));
         while looks().await <= f64::from(TABLES) {
-            sleep(Duration::from_secs(1)).await;
+            pace.tick().await;
         }
     })
     .await;
