@@ -31,6 +31,13 @@ spec:
     - jsonPath: .status.lagSeconds
       name: Lag
       type: integer
+    - jsonPath: .status.discardedRecords
+      name: Discarded
+      type: integer
+    - jsonPath: .status.divertedRecords
+      name: Diverted
+      priority: 1
+      type: integer
     - jsonPath: .status.lastError
       name: Last error
       type: string
@@ -49,16 +56,24 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          Sends the changes of a table to an HTTP service, a function of Lambda, Kafka or
-          Kinesis.
+          Sends the changes of a table to an HTTP service, a function of Lambda, Kafka,
+          Kinesis, SQS, SNS, EventBridge or an object store.
         properties:
           spec:
             description: >-
               Which changes go where. The settings have the names and the defaults of
               Lambda's event source mappings.
             properties:
+              batchBytes:
+                description: >-
+                  Bytes of the records in a call or a file, at most; 5 MiB if absent. Only an
+                  object store takes more. A larger record goes alone.
+                format: int64
+                maximum: 16777216.0
+                minimum: 1024.0
+                type: integer
               batchSize:
-                description: Records in a call, at most; 100 if absent. A call has 6 MB at most.
+                description: Records in a call, at most; 100 if absent, and any number for an object store.
                 format: int64
                 maximum: 10000.0
                 minimum: 1.0
@@ -79,12 +94,28 @@ spec:
                         maxLength: 253
                         type: string
                       target:
-                        description: Another target.
+                        description: Another target, but no `eventBridge` or `objectStore`.
                         properties:
                           caCertificate:
                             description: Certificates of authorities to trust besides the public ones, in PEM.
                             maxLength: 65536
                             type: string
+                          eventBridge:
+                            description: A bus of EventBridge.
+                            properties:
+                              endpoint:
+                                description: >-
+                                  The URL of the server; that of AWS if absent. Without a Secret, calls to it are
+                                  not signed.
+                                maxLength: 512
+                                type: string
+                              eventBusARN:
+                                description: Its ARN.
+                                maxLength: 1024
+                                type: string
+                            required:
+                            - eventBusARN
+                            type: object
                           http:
                             description: Any HTTP service.
                             properties:
@@ -112,6 +143,14 @@ spec:
                                 maxItems: 20
                                 minItems: 1
                                 type: array
+                              compression:
+                                description: A codec of Kafka.
+                                enum:
+                                - gzip
+                                - snappy
+                                - lz4
+                                - zstd
+                                type: string
                               sasl:
                                 description: A mechanism of SASL.
                                 enum:
@@ -121,6 +160,11 @@ spec:
                                 type: string
                               tls:
                                 description: Whether to use TLS; false if absent.
+                                type: boolean
+                              tombstones:
+                                description: >-
+                                  If true, a REMOVE is a message without a value, so that a compacted topic
+                                  forgets the item.
                                 type: boolean
                               topic:
                                 description: The topic, which has to exist.
@@ -170,12 +214,58 @@ spec:
                             maximum: 1000.0
                             minimum: 1.0
                             type: integer
+                          objectStore:
+                            description: Files in an object store.
+                            properties:
+                              folder:
+                                description: FOLDER; the name of the trigger if absent.
+                                maxLength: 256
+                                type: string
+                              name:
+                                description: The name of the object store.
+                                maxLength: 253
+                                type: string
+                            required:
+                            - name
+                            type: object
                           secretName:
                             description: |-
-                              A Secret of the same namespace. For `http`: `WEBHOOK_SECRET`, `AUTHORIZATION` or both. For `lambda` and `kinesis`:
-                              `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and perhaps `AWS_SESSION_TOKEN`. For `kafka`: `username` and `password`.
+                              A Secret of the same namespace. For `http`: `WEBHOOK_SECRET`, `AUTHORIZATION` or both. For services of AWS: `AWS_ACCESS_KEY_ID`,
+                              `AWS_SECRET_ACCESS_KEY` and perhaps `AWS_SESSION_TOKEN`. For `kafka`: `username` and `password`, `tls.crt` and `tls.key`, or all four.
                             maxLength: 253
                             type: string
+                          sns:
+                            description: A topic of SNS, standard or FIFO.
+                            properties:
+                              endpoint:
+                                description: >-
+                                  The URL of the server; that of AWS if absent. Without a Secret, calls to it are
+                                  not signed.
+                                maxLength: 512
+                                type: string
+                              topicARN:
+                                description: Its ARN. If it ends in `.fifo`, each item is a message group.
+                                maxLength: 1024
+                                type: string
+                            required:
+                            - topicARN
+                            type: object
+                          sqs:
+                            description: A queue of SQS, standard or FIFO.
+                            properties:
+                              endpoint:
+                                description: >-
+                                  The URL of the server; that of AWS if absent. Without a Secret, calls to it are
+                                  not signed.
+                                maxLength: 512
+                                type: string
+                              queueARN:
+                                description: Its ARN. If it ends in `.fifo`, each item is a message group.
+                                maxLength: 1024
+                                type: string
+                            required:
+                            - queueARN
+                            type: object
                           timeoutSeconds:
                             description: >-
                               How long a call may take; 30 if absent. It has to be longer than the function
@@ -223,8 +313,15 @@ spec:
                   type: string
                 maxItems: 1
                 type: array
+              initialLoad:
+                description: >-
+                  If true, the items that exist are sent first, each as an INSERT. Set it to
+                  false and to true again for another load.
+                type: boolean
               maximumBatchingWindowInSeconds:
-                description: How long records wait for a batch to fill; 0 if absent.
+                description: >-
+                  How long records wait for a batch to fill; 0 if absent, and 300 for an object
+                  store. They wait for half their maximum age at most.
                 format: int64
                 maximum: 300.0
                 minimum: 0.0
@@ -255,6 +352,11 @@ spec:
                   trigger begins again with the records from then on.
                 maxLength: 40
                 type: string
+              replaySkipsWaiting:
+                description: >-
+                  If true, a replay drops the records from before its time that still wait.
+                  Otherwise such a replay is refused.
+                type: boolean
               startingPosition:
                 description: "Where a new trigger begins. A later change has no effect: see `replayFrom`."
                 enum:
@@ -263,8 +365,8 @@ spec:
                 type: string
               tableName:
                 description: >-
-                  The name of the table, as clients know it. The table needs a stream, whose view
-                  says which images the records have.
+                  The name of the table, as clients know it. The trigger waits for the table and
+                  its stream, whose view says which images the records have.
                 maxLength: 255
                 minLength: 3
                 type: string
@@ -275,6 +377,22 @@ spec:
                     description: Certificates of authorities to trust besides the public ones, in PEM.
                     maxLength: 65536
                     type: string
+                  eventBridge:
+                    description: A bus of EventBridge.
+                    properties:
+                      endpoint:
+                        description: >-
+                          The URL of the server; that of AWS if absent. Without a Secret, calls to it are
+                          not signed.
+                        maxLength: 512
+                        type: string
+                      eventBusARN:
+                        description: Its ARN.
+                        maxLength: 1024
+                        type: string
+                    required:
+                    - eventBusARN
+                    type: object
                   http:
                     description: Any HTTP service.
                     properties:
@@ -302,6 +420,14 @@ spec:
                         maxItems: 20
                         minItems: 1
                         type: array
+                      compression:
+                        description: A codec of Kafka.
+                        enum:
+                        - gzip
+                        - snappy
+                        - lz4
+                        - zstd
+                        type: string
                       sasl:
                         description: A mechanism of SASL.
                         enum:
@@ -311,6 +437,11 @@ spec:
                         type: string
                       tls:
                         description: Whether to use TLS; false if absent.
+                        type: boolean
+                      tombstones:
+                        description: >-
+                          If true, a REMOVE is a message without a value, so that a compacted topic
+                          forgets the item.
                         type: boolean
                       topic:
                         description: The topic, which has to exist.
@@ -360,12 +491,58 @@ spec:
                     maximum: 1000.0
                     minimum: 1.0
                     type: integer
+                  objectStore:
+                    description: Files in an object store.
+                    properties:
+                      folder:
+                        description: FOLDER; the name of the trigger if absent.
+                        maxLength: 256
+                        type: string
+                      name:
+                        description: The name of the object store.
+                        maxLength: 253
+                        type: string
+                    required:
+                    - name
+                    type: object
                   secretName:
                     description: |-
-                      A Secret of the same namespace. For `http`: `WEBHOOK_SECRET`, `AUTHORIZATION` or both. For `lambda` and `kinesis`:
-                      `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and perhaps `AWS_SESSION_TOKEN`. For `kafka`: `username` and `password`.
+                      A Secret of the same namespace. For `http`: `WEBHOOK_SECRET`, `AUTHORIZATION` or both. For services of AWS: `AWS_ACCESS_KEY_ID`,
+                      `AWS_SECRET_ACCESS_KEY` and perhaps `AWS_SESSION_TOKEN`. For `kafka`: `username` and `password`, `tls.crt` and `tls.key`, or all four.
                     maxLength: 253
                     type: string
+                  sns:
+                    description: A topic of SNS, standard or FIFO.
+                    properties:
+                      endpoint:
+                        description: >-
+                          The URL of the server; that of AWS if absent. Without a Secret, calls to it are
+                          not signed.
+                        maxLength: 512
+                        type: string
+                      topicARN:
+                        description: Its ARN. If it ends in `.fifo`, each item is a message group.
+                        maxLength: 1024
+                        type: string
+                    required:
+                    - topicARN
+                    type: object
+                  sqs:
+                    description: A queue of SQS, standard or FIFO.
+                    properties:
+                      endpoint:
+                        description: >-
+                          The URL of the server; that of AWS if absent. Without a Secret, calls to it are
+                          not signed.
+                        maxLength: 512
+                        type: string
+                      queueARN:
+                        description: Its ARN. If it ends in `.fifo`, each item is a message group.
+                        maxLength: 1024
+                        type: string
+                    required:
+                    - queueARN
+                    type: object
                   timeoutSeconds:
                     description: >-
                       How long a call may take; 30 if absent. It has to be longer than the function
@@ -440,6 +617,16 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              discardedRecords:
+                description: >-
+                  Records that it has given up, and that no destination for failures has, if
+                  there are any.
+                format: int64
+                type: integer
+              divertedRecords:
+                description: Those that it has handed to its destination for failures.
+                format: int64
+                type: integer
               lagSeconds:
                 description: The age of the oldest record that waits.
                 format: int64
@@ -447,6 +634,31 @@ spec:
               lastError:
                 description: Why it fails.
                 type: string
+              lastFailure:
+                description: What went wrong last, also if it works again.
+                properties:
+                  message:
+                    description: What.
+                    type: string
+                  partition:
+                    description: In which partition.
+                    type: string
+                  sequenceNumber:
+                    description: The first record that it was about.
+                    type: string
+                  time:
+                    description: When.
+                    format: date-time
+                    type: string
+                required:
+                - message
+                - partition
+                - time
+                type: object
+              loadedItems:
+                description: Items that its initial load has passed, while that runs.
+                format: int64
+                type: integer
               lostRecords:
                 description: Records that were deleted before it had read them, if there are any.
                 format: int64
@@ -473,8 +685,10 @@ spec:
           message: "a trigger stays with its table: give the new one another name"
           rule: self.spec.tableName == oldSelf.spec.tableName
         - fieldPath: .spec.target
-          message: a target has one of http, lambda, kafka and kinesis
-          rule: "[has(self.spec.target.http), has(self.spec.target.lambda), has(self.spec.target.kafka), has(self.spec.target.kinesis)].exists_one(it, it)"
+          message: >-
+            a target has one of http, lambda, kafka, kinesis, sqs, sns, eventBridge and
+            objectStore
+          rule: "[has(self.spec.target.http), has(self.spec.target.lambda), has(self.spec.target.kafka), has(self.spec.target.kinesis), has(self.spec.target.sqs), has(self.spec.target.sns), has(self.spec.target.eventBridge), has(self.spec.target.objectStore)].exists_one(it, it)"
         - fieldPath: .spec.tumblingWindowInSeconds
           message: "tumbling windows are not supported: keep the state in a table"
           rule: "!has(self.spec.tumblingWindowInSeconds) || self.spec.tumblingWindowInSeconds == 0"

@@ -70,7 +70,7 @@ pub use stand_in::read_object;
 pub use table::{
     DeletionPolicy, IndexStatus, Partitions, Table, TableObjectSpec, TableObjectStatus,
 };
-pub use trigger::{Trigger, TriggerSpec, TriggerStatus};
+pub use trigger::{LastFailure, Trigger, TriggerSpec, TriggerStatus};
 
 /// Calls a macro with the list of all kinds, each with the name of its module here and of its folder in the crate.
 macro_rules! with_all {

@@ -25,7 +25,7 @@ use crate::driver::sweep::{self, Owned, Sweep};
 use crate::driver::{Kind, Object, Outcome, PACE, Scope};
 use crate::error::{Error, failed};
 use crate::figures::time;
-use crate::kinds::{Phase, Reason, Trigger, TriggerStatus, Verdict};
+use crate::kinds::{LastFailure, Phase, Reason, Trigger, TriggerStatus, Verdict};
 use crate::{objects, obstacles};
 
 /// How often lag and errors are looked at.
@@ -156,7 +156,8 @@ async fn declare(
     if let Some(verdict) = missing.clone().filter(|_| spec.enabled != Some(false)) {
         return Ok(Err(verdict));
     }
-    let declared = DeclareTrigger { spec, secrets, object: Some(format!("{namespace}/{name}")) };
+    let owner = Some(format!("{namespace}/{name}"));
+    let declared = DeclareTrigger { spec, secrets, object: owner, is_from_manifests: false };
     let no_table = || {
         let text = format!("the table {} is not there, or not ACTIVE", declared.spec.table_name);
         Verdict::reconciling(Reason::WaitingForTable, text)
@@ -183,17 +184,33 @@ fn describe(trigger: &trigger::Trigger, status: &mut TriggerStatus) -> Verdict {
     status.state = Some(trigger.state);
     status.lag_seconds = i64::try_from(trigger.lag_millis / 1_000).ok();
     status.last_error.clone_from(&trigger.last_error);
-    status.lost_records = i64::try_from(trigger.lost_records).ok().filter(|it| *it > 0);
+    let if_any = |count| i64::try_from(count).ok().filter(|count| *count > 0);
+    status.lost_records = if_any(trigger.lost_records);
+    status.discarded_records = if_any(trigger.discarded_records);
+    status.diverted_records = if_any(trigger.diverted_records);
+    status.loaded_items = trigger.load.as_ref().and_then(|load| i64::try_from(load.items).ok());
+    status.last_failure = trigger.last_failure.clone().map(|failure| LastFailure {
+        time: time(failure.at),
+        partition: failure.partition,
+        sequence_number: failure.sequence_number,
+        message: failure.message,
+    });
+    let waits = trigger.waiting.as_ref().map(|what| format!("it waits {what}"));
     match trigger.state {
         TriggerState::Enabled => {
-            Verdict::ready(Reason::Delivering, "its target is reached, and gets the changes")
+            let gets = if trigger.load.is_some() { "the items that exist" } else { "the changes" };
+            let works = || format!("its target is reached, and gets {gets}");
+            Verdict::ready(Reason::Delivering, waits.unwrap_or_else(works))
         }
         TriggerState::Disabled => {
             Verdict::ready(Reason::TriggerDisabled, "it is paused, and records wait for 24 hours")
         }
-        TriggerState::Enabling => {
-            Verdict::reconciling(Reason::TriggerEnabling, "not all partitions work for it yet")
-        }
+        TriggerState::Enabling => match waits {
+            Some(waits) => Verdict::reconciling(Reason::WaitingForTable, waits),
+            None => {
+                Verdict::reconciling(Reason::TriggerEnabling, "not all partitions work for it yet")
+            }
+        },
         TriggerState::Failing => Verdict::reconciling(
             Reason::TriggerFailing,
             trigger.last_error.clone().unwrap_or_default(),

@@ -10,7 +10,9 @@ use bytes::Bytes;
 use hyper::{Method, StatusCode};
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
-use stator_admin::api::trigger::{DeclareTrigger, Resend, Trigger, TriggerChange, Triggers};
+use stator_admin::api::trigger::{
+    DeclareTrigger, FailedBatches, Resend, Trigger, TriggerChange, Triggers,
+};
 use stator_admin::api::{
     AccessKeys, Backup, BackupObject, Backups, Balance, CheckArchive, Checked, Clusters, Command,
     Contents, DeclareRemote, DeclareReplicas, DeclareStore, DeclareTable, DeletedTables, Explain,
@@ -350,9 +352,20 @@ impl Client {
         self.order(Method::PATCH, &format!("/v1/triggers/{name}"), Some(change)).await
     }
 
-    /// Has a node begin to send the failed batches of a trigger again, unless it is at that.
-    pub async fn begin_resend(&self, name: &str) -> Result<Resend, Error> {
-        self.send(Method::POST, &format!("/v1/triggers/{name}/resend"), None::<&()>).await
+    /// The failed batches of a trigger.
+    pub async fn failed_batches(&self, name: &str) -> Result<FailedBatches, Error> {
+        self.get(&format!("/v1/triggers/{name}/batches")).await
+    }
+
+    /// Deletes one of them.
+    pub async fn drop_batch(&self, name: &str, id: &str) -> Result<(), Error> {
+        self.order(Method::DELETE, &format!("/v1/triggers/{name}/batches/{id}"), None::<&()>).await
+    }
+
+    /// Has a node begin to send one of them again, or all, unless it is at that.
+    pub async fn begin_resend(&self, name: &str, id: Option<&str>) -> Result<Resend, Error> {
+        let batch = id.map(|id| format!("/batches/{id}")).unwrap_or_default();
+        self.send(Method::POST, &format!("/v1/triggers/{name}{batch}/resend"), None::<&()>).await
     }
 
     /// How far that node is.

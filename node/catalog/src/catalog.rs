@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use rpds::RedBlackTreeMapSync as SharedMap;
 use stator_model::transfer::{Job, JobId};
-use stator_model::trigger::Trigger;
+use stator_model::trigger::{Trigger, WaitingTrigger};
 use stator_model::vector::VectorIndex;
 use stator_model::{
     Backup, BackupId, ClusterId, DescriptionVersion, GlobalIndex, Location, NodeId, ObjectStore,
     PartitionId, RemoteCluster, ReplicaId, TableDescription, TableId, TableStatus, ThroughputMode,
 };
 
-use crate::decide::is_settled;
+use crate::decide::{is_settled, lacks_unique_ids};
 use crate::founding::implied_node;
 use crate::holdings::{Holding, Holdings};
 use crate::{
@@ -59,6 +59,10 @@ pub struct Catalog {
     replicated: SharedMap<TableId, Arc<TableDescription>>,
     /// The tables that have triggers, or a live destination in Kinesis.
     with_triggers: SharedMap<TableId, Arc<TableDescription>>,
+    /// The tables whose new records get ids of the older form.
+    with_older_ids: SharedMap<TableId, ()>,
+    /// By their names.
+    waiting_triggers: SharedMap<String, Arc<WaitingTrigger>>,
     /// How many tables have a resource policy, or a stream with one.
     with_policies: usize,
 }
@@ -94,6 +98,8 @@ impl Catalog {
                 | Change::RemoveJob(_)
                 | Change::PutRemoteCluster(_)
                 | Change::RemoveRemoteCluster(_)
+                | Change::PutWaitingTrigger(_)
+                | Change::RemoveWaitingTrigger(_)
                 | Change::PutAccessKey(_)
                 | Change::RemoveAccessKey(_) => catalog.apply(&change),
             }
@@ -130,6 +136,10 @@ impl Catalog {
                 self.remote_clusters.insert_mut(remote.region.clone(), Arc::clone(remote));
             }
             Change::RemoveRemoteCluster(region) => _ = self.remote_clusters.remove_mut(region),
+            Change::PutWaitingTrigger(waiting) => {
+                self.waiting_triggers.insert_mut(waiting.trigger.name.clone(), Arc::clone(waiting));
+            }
+            Change::RemoveWaitingTrigger(name) => _ = self.waiting_triggers.remove_mut(name),
         }
     }
 
@@ -351,10 +361,31 @@ impl Catalog {
         self.with_triggers.values()
     }
 
-    /// The trigger of this name, and its table. Those of deleted tables have given up their names.
-    pub fn trigger(&self, name: &str) -> Option<(&Arc<TableDescription>, &Arc<Trigger>)> {
-        let mut named = self.tables_with_triggers().filter(|table| table.is_named());
-        named.find_map(|table| Some((table, table.triggers.named(name)?)))
+    /// A table from before [`FeatureLevel::UNIQUE_IDS`] that is due for them.
+    pub fn due_for_unique_ids(&self) -> Option<TableId> {
+        self.with_older_ids
+            .keys()
+            .next()
+            .copied()
+            .filter(|_| self.has_level(FeatureLevel::UNIQUE_IDS))
+    }
+
+    /// The triggers whose tables do not exist.
+    pub fn waiting_triggers(&self) -> impl Iterator<Item = &Arc<WaitingTrigger>> {
+        self.waiting_triggers.values()
+    }
+
+    /// All triggers, each with the name of its table, which may not exist. Those on deleted tables do not count.
+    pub fn triggers(&self) -> impl Iterator<Item = (&str, &Arc<Trigger>)> {
+        let named = self.tables_with_triggers().filter(|table| table.is_named());
+        let attached =
+            named.flat_map(|table| table.triggers.declared.iter().map(|it| (&*table.name, it)));
+        attached.chain(self.waiting_triggers().map(|it| (&*it.table, &it.trigger)))
+    }
+
+    /// That of this name.
+    pub fn trigger(&self, name: &str) -> Option<(&str, &Arc<Trigger>)> {
+        self.triggers().find(|(_, trigger)| trigger.name == name)
     }
 
     pub(crate) fn backup_count(&self) -> usize {
@@ -495,6 +526,9 @@ impl Catalog {
         if table.triggers.subscriptions().next().is_some() {
             self.with_triggers.insert_mut(table.id, Arc::clone(table));
         }
+        if lacks_unique_ids(table) {
+            self.with_older_ids.insert_mut(table.id, ());
+        }
         if table.deleted().is_some() {
             self.deleted.insert_mut((table.name.clone(), table.id), Arc::clone(table));
         }
@@ -513,6 +547,7 @@ impl Catalog {
             self.tables.remove_mut(&id);
             self.replicated.remove_mut(&id);
             self.with_triggers.remove_mut(&id);
+            self.with_older_ids.remove_mut(&id);
         }
     }
 

@@ -12,6 +12,7 @@
 //! backup     07 │ its id, a text
 //! job        08 │ its id, a text
 //! remote     09 │ the name of its region
+//! trigger    0a │ its name                   while it waits for its table
 //! ```
 //!
 //! Keys and values are on disk: they never change, new versions of records come beside the old ones.
@@ -20,12 +21,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use stator_model::transfer::{Job, JobId};
+use stator_model::trigger::WaitingTrigger;
 use stator_model::{
     Backup, BackupId, NodeId, ObjectStore, PartitionId, RemoteCluster, TableDescription, TableId,
 };
 
 use crate::record::{
-    access_key, backup, job, meta, node, object_store, partition, remote_cluster, table,
+    access_key, backup, job, meta, node, object_store, partition, remote_cluster, table, trigger,
 };
 use crate::{
     AccessKey, AccessKeyId, Error, FeatureLevel, Meta, NodeDescription, PartitionDescription,
@@ -40,6 +42,7 @@ const OBJECT_STORE: u8 = 6;
 const BACKUP: u8 = 7;
 const JOB: u8 = 8;
 const REMOTE_CLUSTER: u8 = 9;
+const WAITING_TRIGGER: u8 = 10;
 
 /// One record put or removed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,6 +81,10 @@ pub enum Change {
     PutRemoteCluster(Arc<RemoteCluster>),
     /// That of this region is gone.
     RemoveRemoteCluster(String),
+    /// This trigger waits for its table.
+    PutWaitingTrigger(Arc<WaitingTrigger>),
+    /// That of this name does not.
+    RemoveWaitingTrigger(String),
 }
 
 impl Change {
@@ -111,6 +118,10 @@ impl Change {
                 (text_key(REMOTE_CLUSTER, &remote.region), Some(remote_cluster::encode(remote)))
             }
             Self::RemoveRemoteCluster(region) => (text_key(REMOTE_CLUSTER, region), None),
+            Self::PutWaitingTrigger(waiting) => {
+                (text_key(WAITING_TRIGGER, &waiting.trigger.name), Some(trigger::encode(waiting)))
+            }
+            Self::RemoveWaitingTrigger(name) => (text_key(WAITING_TRIGGER, name), None),
         }
     }
 
@@ -152,6 +163,10 @@ impl Change {
                 Ok(Self::PutRemoteCluster(Arc::new(remote_cluster::decode(region, value)?)))
             }
             (Record::RemoteCluster(region), None) => Ok(Self::RemoveRemoteCluster(region)),
+            (Record::WaitingTrigger(name), Some(value)) => {
+                Ok(Self::PutWaitingTrigger(Arc::new(trigger::decode(&name, value)?)))
+            }
+            (Record::WaitingTrigger(name), None) => Ok(Self::RemoveWaitingTrigger(name)),
         }
     }
 }
@@ -167,6 +182,7 @@ enum Record {
     Backup(BackupId),
     Job(JobId),
     RemoteCluster(String),
+    WaitingTrigger(String),
 }
 
 impl Record {
@@ -202,6 +218,9 @@ impl Record {
             }
             Some((&REMOTE_CLUSTER, rest)) => String::from_utf8(rest.to_vec())
                 .map(Self::RemoteCluster)
+                .map_err(|_| Error::UnknownKey),
+            Some((&WAITING_TRIGGER, rest)) => String::from_utf8(rest.to_vec())
+                .map(Self::WaitingTrigger)
                 .map_err(|_| Error::UnknownKey),
             Some(_) | None => Err(Error::UnknownKey),
         }

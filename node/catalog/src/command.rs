@@ -112,6 +112,8 @@ pub enum Command {
     Job(JobCommand),
     /// Something about a trigger.
     Trigger(crate::TriggerCommand),
+    /// The ids of this table's records are to differ from those of all others, if they may and do not yet.
+    BeginUniqueIds(TableId),
     /// Something about remote clusters, or the members of a global table.
     Region(RegionCommand),
 }

@@ -35,8 +35,10 @@ mod time_to_live;
 mod transactions;
 mod trigger;
 mod unchecked;
+mod unique_ids;
 mod update;
 mod votes;
+mod waiting_triggers;
 
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -49,6 +51,8 @@ use stator_model::{
 };
 
 pub use due::ChangeLimits;
+pub(crate) use unique_ids::lacks_unique_ids;
+pub(crate) use waiting_triggers::WAITING;
 
 use crate::partition::following;
 use crate::placement::Placement;
@@ -104,10 +108,12 @@ impl Catalog {
             Command::SetThroughput(mode) => self.set_throughput(*mode),
             Command::Archive(command) => self.decide_archive(command, now),
             Command::Job(command) => self.decide_job(command, now),
-            Command::Trigger(command) => self.decide_trigger(command),
+            Command::Trigger(command) => self.decide_trigger(command, now),
+            Command::BeginUniqueIds(table) => Ok(self.begin_unique_ids(*table)),
             Command::Region(command) => self.decide_region(command, now),
         }?;
         self.keep_streams(&mut decision, now);
+        self.keep_triggers(&mut decision, now);
         Ok(decision)
     }
 
@@ -140,6 +146,8 @@ impl Catalog {
         self.check_level(new.replication.is_some(), FeatureLevel::REGIONS)?;
         let mut table = TableDescription { loading: self.loading_of(new)?, ..describe(new, now) };
         self.label_apart(&mut table);
+        self.make_ids_unique(&mut table);
+        let attached = self.attach_triggers(&mut table, now);
         let table = Arc::new(table);
         // Indexes begin with as many each, as far as their table leaves room.
         let room = INITIAL_PARTITIONS - new.partitions.get();
@@ -151,7 +159,7 @@ impl Catalog {
             (Arc::new(entries_of(&table, index)), indexes::first_partitions(index, each))
         });
         let tables = std::iter::once((Arc::clone(&table), new.partitions)).chain(indexes);
-        let changes = self.with_partitions(tables.collect())?;
+        let changes = [self.with_partitions(tables.collect())?, attached].concat();
         Ok(Decision { changes, outcome: Outcome::Creating(table) })
     }
 
@@ -204,6 +212,7 @@ impl Catalog {
         self.check_level(updated.settings != table.settings, level_of_settings(&updated.settings))?;
         self.archive_as_needed(&mut updated, now);
         self.label_apart(&mut updated);
+        self.make_ids_unique(&mut updated);
         if table.global().is_some() && updated.streams != table.streams {
             return Err(RegionRefusal::StreamNeeded.into());
         }
@@ -465,6 +474,11 @@ pub(crate) fn is_settled(partition: &PartitionDescription, table: &TableDescript
     partition.ready && partition.version >= table.version && is_whole
 }
 
+const fn next_version(table: &mut TableDescription) -> DescriptionVersion {
+    table.version = table.version.next();
+    table.version
+}
+
 fn in_use(table: &TableDescription) -> Refusal {
     Refusal::TableInUse { name: table.name.clone(), status: table.status }
 }
@@ -494,6 +508,7 @@ fn entries_of(table: &TableDescription, index: &GlobalIndex) -> TableDescription
         loading: None,
         restored: None,
         triggers: Triggers::default(),
+        unique_ids: None,
         replication: None,
         owner: TableOwner::Api,
         settings: TableSettings::default(),

@@ -27,6 +27,8 @@ pub enum RecordKind {
     Job,
     /// A remote cluster.
     RemoteCluster,
+    /// A trigger that waits for its table.
+    WaitingTrigger,
     /// Where a node stands while its cluster forms.
     Standing,
     /// What a node says of that to others.
@@ -45,6 +47,7 @@ impl fmt::Display for RecordKind {
             Self::Backup => "backup",
             Self::Job => "job",
             Self::RemoteCluster => "remote cluster",
+            Self::WaitingTrigger => "waiting trigger",
             Self::Standing => "standing",
             Self::Report => "report",
         })

@@ -93,6 +93,10 @@ impl FeatureLevel {
     pub const PROOFS: Self = Self(15);
     /// A trigger keeps its position when its object is deleted.
     pub const RELEASED_TRIGGERS: Self = Self(15);
+    /// The ids of records differ between tables.
+    pub const UNIQUE_IDS: Self = Self(15);
+    /// A trigger may wait for its table, load its items and have further targets. Partitions store what it has given up.
+    pub const LASTING_TRIGGERS: Self = Self(15);
     /// That of a version to come. Only a build that stands for it knows it: `--cfg next_format`, to test upgrades with.
     pub const NEXT: Self = Self(16);
 

@@ -17,6 +17,7 @@ pub(crate) mod object_store;
 pub(crate) mod partition;
 pub(crate) mod remote_cluster;
 pub(crate) mod table;
+pub(crate) mod trigger;
 
 /// The bytes of a record.
 pub(crate) fn seal(version: u8, message: &impl Message) -> Bytes {

@@ -1,12 +1,16 @@
 //! Commands about triggers and destinations in Kinesis, and why they are refused.
 
-use stator_model::DescriptionVersion;
+use std::sync::Arc;
+
 use stator_model::trigger::{Precision, TRIGGERS, Trigger};
+use stator_model::{DescriptionVersion, PartitionId, TableId};
+
+use crate::decide::WAITING;
 
 /// See the module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TriggerCommand {
-    /// The table of this name is to have this trigger. The catalog chooses its `since`.
+    /// The table of this name is to have this trigger. The catalog chooses its versions, and how far its load is.
     Put {
         /// The table.
         table: String,
@@ -19,6 +23,15 @@ pub enum TriggerCommand {
     },
     /// No table is to have a trigger of this name.
     Delete(String),
+    /// A trigger has loaded all items of its table or, if that is deleted, delivered all its changes.
+    Finish {
+        /// The table.
+        table: TableId,
+        /// The trigger as it was seen.
+        trigger: Arc<Trigger>,
+        /// The partitions that have reported it, in the order of their ranges.
+        partitions: Vec<PartitionId>,
+    },
     /// Something about a destination in Kinesis.
     Kinesis {
         /// The table.
@@ -63,6 +76,9 @@ pub enum TriggerRefusal {
     /// The table has as many as it may.
     #[error("a table has {TRIGGERS} triggers at most")]
     TooMany,
+    /// As many triggers wait as may.
+    #[error("{WAITING} triggers wait for their tables: delete some of them")]
+    TooManyWait,
     /// Another destination is live, or this one.
     #[error("the table has a destination in Kinesis already")]
     Live,

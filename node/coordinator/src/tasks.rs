@@ -4,6 +4,7 @@
 
 pub mod clock;
 mod report;
+mod unique_ids;
 
 use std::collections::btree_map::Entry;
 use std::sync::Arc;
@@ -30,6 +31,7 @@ pub fn wanted(view: &Published, thread: Thread) -> Vec<Task> {
                 always,
                 Vec::from_iter(balance::task(view)),
                 Vec::from_iter(clock::task(view)),
+                Vec::from_iter(unique_ids::task(view)),
                 Vec::from_iter(table_class::task(view)),
                 Vec::from_iter(vectors::task(view)),
                 Vec::from_iter(spread::task(view)),
@@ -73,6 +75,8 @@ async fn run(env: &impl Environment, task: Task) {
         }
         Task::Members(table) => Box::pin(regions::round::run(env, table)).await,
         Task::Trigger(partition, since) => _ = Box::pin(triggers::run(env, partition, since)).await,
+        Task::FinishTriggers => Box::pin(triggers::finish::run(env)).await,
+        Task::UniqueIds => Box::pin(unique_ids::run(env)).await,
         Task::TableClass => Box::pin(table_class::run(env)).await,
         Task::Vectors => Box::pin(vectors::run(env)).await,
         Task::Spread => Box::pin(spread::run(env)).await,

@@ -121,6 +121,7 @@ impl TableDefinition {
             // `Plan::notes` names these.
             replication: _,
             triggers: _,
+            unique_ids: _,
         } = table;
         let whole = |index: &GlobalIndex| GlobalIndex { filling: None, ..index.clone() };
         Self {
@@ -178,6 +179,7 @@ impl TableDefinition {
             loading: None,
             restored: None,
             triggers: crate::trigger::Triggers::default(),
+            unique_ids: None,
             remains: None,
             replication: None,
             billing: self.billing,

@@ -333,6 +333,8 @@ defects! {
     FailedRecordSkipped,
     /// A lease on a target is given back although the call may still run.
     LeaseReturnedEarly,
+    /// An initial load counts as ended once any partition has sent its items.
+    LoadEndsEarly,
 
     // Health.
     /// A node turns clients away although no other does better.

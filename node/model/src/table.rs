@@ -271,6 +271,8 @@ pub struct TableDescription {
     pub index_of: Option<TableId>,
     /// Its streams, in the order in which they were enabled: one that is disabled stays as long as it can be read.
     pub streams: Vec<Stream>,
+    /// The version from which the ids of its records differ from those of all other tables. Each partition stores where that begins.
+    pub unique_ids: Option<DescriptionVersion>,
     /// Whether its items expire; `None` if that was never said.
     pub time_to_live: Option<TimeToLive>,
     /// Whether its changes go to the archive.

@@ -6,6 +6,9 @@ mod civil;
 
 pub use civil::Civil;
 
+/// Timestamps below this are of February 1970 or before.
+const LOADED: u64 = 1 << 48;
+
 /// Milliseconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct UnixMillis(pub u64);
@@ -76,6 +79,16 @@ impl Timestamp {
     /// The timestamp of the write with this sequence number; `None` if none has it.
     pub fn of_sequence_number(text: &str) -> Option<Self> {
         Some(Self(text.strip_prefix('1')?.parse().ok()?)).filter(|at| at.sequence_number() == text)
+    }
+
+    /// What stands in the place of a timestamp for an item of an initial load. It is before every write.
+    pub const fn of_loaded(hash: u64) -> Self {
+        Self(hash % LOADED)
+    }
+
+    /// Whether it is [such a one](Self::of_loaded).
+    pub const fn is_loaded(self) -> bool {
+        self.0 < LOADED
     }
 
     /// The wall-clock part.

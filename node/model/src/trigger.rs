@@ -38,6 +38,42 @@ pub struct Trigger {
     pub object: Option<String>,
     /// When that object was deleted. The trigger is paused since, and keeps its position for the next object of its name.
     pub released: Option<UnixMillis>,
+    /// The version with which it came to the table. A replay keeps it.
+    pub origin: DescriptionVersion,
+    /// When its last replay was asked for. Older records are marked as replayed.
+    pub replayed: Option<UnixMillis>,
+    /// How far its initial load is, if it has one.
+    pub load: Option<Load>,
+    /// Whether a file of `dev --manifests` has declared it.
+    pub is_from_manifests: bool,
+}
+
+/// The initial load of a trigger: it sends the items that exist before any change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Load {
+    /// It began with this version of the table's description.
+    Running(DescriptionVersion),
+    /// All partitions had sent their items at this moment.
+    Ended(UnixMillis),
+}
+
+impl Load {
+    /// Whether changes from this moment or before are kept for the trigger. Their age counts from the end of the load.
+    pub fn keeps(self, moment: UnixMillis) -> bool {
+        match self {
+            Self::Running(_) => true,
+            Self::Ended(ended) => ended > moment,
+        }
+    }
+}
+
+/// A trigger whose table does not exist. It comes to the next table of this name, and begins with the first record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WaitingTrigger {
+    /// The name of the table.
+    pub table: String,
+    /// The trigger. Its versions and its start mean nothing.
+    pub trigger: Arc<Trigger>,
 }
 
 /// Where a reader begins.
@@ -90,12 +126,34 @@ pub struct Subscription {
     pub start: Start,
     /// Whether it gets what streams show. Otherwise it gets all changes, with both images.
     pub follows_streams: bool,
+    /// See [`Trigger::origin`]. It names the counts.
+    pub origin: DescriptionVersion,
+    /// See [`Trigger::load`].
+    pub load: Option<Load>,
 }
 
 impl Trigger {
+    /// One that begins at the latest, and that no table has yet.
+    pub fn new(name: String, spec: String) -> Self {
+        Self {
+            name,
+            since: DescriptionVersion::FIRST,
+            start: Start::Latest,
+            spec,
+            secrets: Hidden(Secrets::new()),
+            object: None,
+            released: None,
+            origin: DescriptionVersion::FIRST,
+            replayed: None,
+            load: None,
+            is_from_manifests: false,
+        }
+    }
+
     /// What partitions know of it.
     pub const fn subscription(&self) -> Subscription {
-        Subscription { since: self.since, start: self.start, follows_streams: true }
+        let Self { since, start, origin, load, .. } = *self;
+        Subscription { since, start, follows_streams: true, origin, load }
     }
 }
 
@@ -103,7 +161,8 @@ impl KinesisDestination {
     /// What partitions know of it, if it is live.
     pub const fn subscription(&self) -> Option<Subscription> {
         let KinesisState::Live(since) = self.state else { return None };
-        Some(Subscription { since, start: Start::Latest, follows_streams: false })
+        let start = Start::Latest;
+        Some(Subscription { since, start, follows_streams: false, origin: since, load: None })
     }
 }
 
@@ -115,9 +174,19 @@ impl Triggers {
         declared.iter().map(|it| it.name.clone()).chain(live.map(|it| it.stream.clone())).collect()
     }
 
+    /// Whether a destination in Kinesis is live.
+    pub fn has_kinesis(&self) -> bool {
+        self.kinesis.iter().any(|it| it.subscription().is_some())
+    }
+
     /// The trigger of this name.
     pub fn named(&self, name: &str) -> Option<&Arc<Trigger>> {
         self.declared.iter().find(|it| it.name == name)
+    }
+
+    /// The reader that began with this version.
+    pub fn subscription(&self, since: DescriptionVersion) -> Option<Subscription> {
+        self.subscriptions().find(|it| it.since == since)
     }
 
     /// All that read the change log.

@@ -163,7 +163,8 @@ impl Change {
             TriggerRefusal::Stale
             | TriggerRefusal::OtherTable(_)
             | TriggerRefusal::NoStream(_)
-            | TriggerRefusal::TooMany => {
+            | TriggerRefusal::TooMany
+            | TriggerRefusal::TooManyWait => {
                 return ApiError::internal();
             }
         })

@@ -277,6 +277,8 @@ pub struct LoggedChange {
     pub new: Option<SharedItem>,
     /// Whether no client asked for it.
     pub by_service: bool,
+    /// Whether its id differs from those of other tables. Older records keep the ids that they had.
+    pub has_unique_id: bool,
 }
 
 impl LoggedChange {

@@ -25,7 +25,7 @@ pub use get_records::GetRecords;
 pub use get_shard_iterator::GetShardIterator;
 pub use names::shard_id;
 pub(crate) use names::{StreamReference, label};
-pub use record::Event;
+pub use record::{Event, EventSource, Mark};
 
 /// Characters of a shard's id.
 const SHARD_ID_CHARS: (usize, usize) = (28, 65);

@@ -7,13 +7,15 @@ use stator_model::binary::BinaryItem;
 use stator_model::{PartitionId, Shard, SharedItem, TabletId, Timestamp};
 use stator_operation::read::{ChangeWalk, Changes, LoggedChange, Shards};
 use stator_store::state::PartitionState;
-use stator_store::{ChangeRecord, Engine, Error, ReadView, keys, shard};
+use stator_store::{ChangeRecord, Engine, Error, ReadView, cursor, keys, shard};
 
 use crate::ReplicaHandle;
 use crate::trim::relieved;
 
 /// After every moment.
 const END: Timestamp = Timestamp::from_bits(u64::MAX);
+/// The name of the cursor after which records have ids that differ from those of other tables. It is set once.
+pub(crate) const UNIQUE_IDS: &[u8] = b"ids";
 /// Bytes of records that one read passes over, about: those that no stream shows.
 const PASSED: usize = 1 << 20;
 
@@ -81,6 +83,7 @@ pub(crate) fn read_changes(
     }
     let (from, end) = (keys::change_key(partition, after), keys::change_key(partition, last));
     let (mut room, mut passed) = (walk.room, 0);
+    let unique_ids = unique_ids_after(&*view, handle)?;
     let mut records = view.scan(tablet, Bound::Excluded(&from), Bound::Included(&end));
     while !room.is_used_up() && passed < PASSED {
         let Some(record) = records.next() else {
@@ -89,8 +92,9 @@ pub(crate) fn read_changes(
         };
         let (key, value) = record?;
         let record = ChangeRecord::decode(&value)?;
-        let change = change(&key, &record)?;
-        if record.regions.is_unchanged {
+        let is_unchanged = record.regions.is_unchanged;
+        let change = logged(keys::timestamp_in(&key)?, record, unique_ids);
+        if is_unchanged {
             (found.passed, passed) = (change.at, passed + value.len());
             continue;
         }
@@ -126,8 +130,17 @@ pub(crate) fn ended_shards(
         .collect()
 }
 
-fn change(key: &[u8], record: &ChangeRecord) -> Result<LoggedChange, Error> {
-    let image = |image: &Option<BinaryItem>| image.clone().map(|item| Arc::new(item) as SharedItem);
-    let (old, new) = (image(&record.old), image(&record.new));
-    Ok(LoggedChange { at: keys::timestamp_in(key)?, old, new, by_service: record.by_service })
+/// See [`UNIQUE_IDS`].
+pub(crate) fn unique_ids_after(
+    view: &dyn ReadView,
+    handle: &ReplicaHandle,
+) -> Result<Timestamp, Error> {
+    let value = view.get(handle.tablet(), &keys::cursor_key(handle.partition(), UNIQUE_IDS))?;
+    Ok(value.map_or(Ok(END), |value| cursor::decode(&value))?)
+}
+
+pub(crate) fn logged(at: Timestamp, record: ChangeRecord, unique_ids: Timestamp) -> LoggedChange {
+    let image = |image: Option<BinaryItem>| image.map(|item| Arc::new(item) as SharedItem);
+    let (old, new) = (image(record.old), image(record.new));
+    LoggedChange { at, old, new, by_service: record.by_service, has_unique_id: at > unique_ids }
 }

@@ -1,6 +1,7 @@
 //! What a partition keeps for each [`Reader`] of its change log. Every match here is exhaustive, so that a new reader loses no records.
 
 use bytes::Bytes;
+use stator_model::trigger::Subscription;
 use stator_model::{PartitionId, Reader, TableDescription, Timestamp, planted};
 use stator_store::{ReadView, Result, cursor, keys};
 
@@ -20,7 +21,7 @@ pub(crate) const DELETED: &[u8] = b"deleted";
 pub(crate) enum Retention {
     /// Until it has read it, even if the disk is nearly full. If it is far behind, writes are refused.
     UntilRead,
-    /// Until it has read it, and no longer than streams show it. If the disk is nearly full, for a minute.
+    /// Until it has read it, and no longer than streams show it, unless it [loads](loaded_by). If the disk is nearly full, for a minute.
     UntilReadOrExpired,
     /// For as long as streams show it, unless the disk is nearly full.
     UntilExpired,
@@ -62,6 +63,17 @@ pub(crate) fn position(
     })
 }
 
+/// The position of the slowest trigger that has had no time for the records of this moment, because of its initial load.
+pub(crate) fn loaded_by(
+    view: &dyn ReadView,
+    (handle, table): (&ReplicaHandle, &TableDescription),
+    moment: Timestamp,
+) -> Result<Timestamp> {
+    let keeps = |it: &Subscription| it.load.is_some_and(|load| load.keeps(moment.millis()));
+    let mut loading = table.triggers.subscriptions().filter(keeps);
+    loading.try_fold(END, |until, it| Ok(until.min(trigger::position(view, handle, it)?)))
+}
+
 /// The note by which it finds that the records with these keys are deleted, if it needs one.
 pub(crate) fn gap(
     reader: Reader<'_>,
@@ -100,7 +112,7 @@ pub(crate) fn inherit(
         }
         // The split itself begins a shard. The positions of regions are records of passes, which are all copied.
         Reader::Stream(_) | Reader::Regions => {}
-        // The child begins with its first record, once the parent has come to the split.
+        // The child begins with its first record, once the parent has come to the split. A load is a pass, which is copied.
         Reader::Trigger(_) => {}
     }
     Ok(())

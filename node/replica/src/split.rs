@@ -11,10 +11,10 @@ use stator_catalog::PlannedSplit;
 use stator_model::{
     DescriptionVersion, LogIndex, PartitionId, TableDescription, Timestamp, planted,
 };
-use stator_store::{Engine, Result, keys};
+use stator_store::{Engine, Result, cursor, keys};
 
 use crate::archive::notes::Inheritance;
-use crate::changes::read_state;
+use crate::changes::{UNIQUE_IDS, read_state};
 use crate::{ReplicaHandle, readers};
 
 mod distribution;
@@ -62,6 +62,11 @@ pub fn prepare(
         SplitRequest { partition, planned, version, found, share, records, archive: None };
     for reader in table.readers() {
         readers::inherit(reader, &*view, handle, &mut split)?;
+    }
+    // The split is made only under this version, so the parent has begun with them by then.
+    if table.unique_ids.is_some() {
+        let from_the_start = Bytes::copy_from_slice(&cursor::encode(Timestamp::ZERO));
+        split.records.insert(keys::cursor_key(child, UNIQUE_IDS), from_the_start);
     }
     let mut copy = |key_of: fn(PartitionId, &[u8]) -> Vec<u8>| -> Result<()> {
         let (start, end) = (key_of(partition, &[]), key_of(partition.next(), &[]));

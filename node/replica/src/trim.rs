@@ -144,6 +144,7 @@ pub fn outdated(
     }
     let look = Look::at(engine, handle, table)?;
     let applied = if planted!(ForgottenUnapplied) { END } else { look.read_by(UntilRead)? };
+    let until = until.min(readers::loaded_by(&*look.view, (handle, table), until)?);
     let passed = look.read_by(UntilReadOrExpired)?.max(until);
     let until = applied.min(passed).min(if has(table, UntilExpired) { until } else { END });
     let until = if planted!(ForgottenTooEarly) { END } else { until };

@@ -178,7 +178,10 @@ impl Ask {
             let target = (name, KeyNumber(0), WriteNumber(*writes));
             return Self::Write(Writing::draw(target, false, plan, random, versions));
         }
-        if plan.triggers.is_some() && *writes < 5 && random.chance(1, 2) {
+        // A load needs items that are older than the stream.
+        let begins = plan.triggers.map(|it| if it.loads { 15..25 } else { 0..5 });
+        if begins.is_some_and(|writes_before| writes_before.contains(writes)) && random.chance(1, 2)
+        {
             return Self::Update { name, setting: Setting::Stream(true) };
         }
         // Splits are to meet indexes that are being filled, and streams that begin or end.

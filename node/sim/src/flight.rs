@@ -230,6 +230,8 @@ impl Pace {
             }
             Listed::Feed(..)
             | Listed::Trigger(..)
+            | Listed::FinishTriggers
+            | Listed::UniqueIds
             | Listed::Upload(_)
             | Listed::Housekeeping
             | Listed::Claims

@@ -248,6 +248,8 @@ pub struct Triggers {
     pub every: u64,
     /// That of their target.
     pub max_concurrency: Option<u32>,
+    /// Whether they have an initial load.
+    pub loads: bool,
 }
 
 impl Plan {
@@ -371,6 +373,7 @@ impl Plan {
         let triggers = Triggers {
             every: 100 + seed % 7 * 100,
             max_concurrency: seed.is_multiple_of(3).then_some(1),
+            loads: seed % 5 >= 2,
         };
         let (splits, steps) = (Some(600 + seed % 5 * 600), plan.steps * 2);
         Self { formed: true, conditions: 10, splits, steps, triggers: Some(triggers), ..plan }

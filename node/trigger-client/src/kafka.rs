@@ -10,7 +10,7 @@ use krafka::auth::{AuthConfig, TlsConfig};
 use krafka::error::ErrorCode;
 use krafka::producer::{self, Acks};
 use krafka::{KrafkaError, Record};
-use stator_admin::api::trigger::Sasl;
+use stator_admin::api::trigger::{Compression, Sasl};
 use stator_trigger::{Answer, Kafka, Message, Target};
 use tokio::sync::Mutex;
 
@@ -47,8 +47,11 @@ impl Producer {
                 producer.partitions_for(&kafka.topic).await?;
             }
             let mut handles = Vec::new();
-            for Message { id, key, value } in messages {
-                let record = Record::new(&kafka.topic, value.clone()).key(key.clone());
+            for Message { id, key, value, .. } in messages {
+                let record = match value.is_empty() {
+                    true => Record::tombstone(&kafka.topic, key.clone()),
+                    false => Record::new(&kafka.topic, value.clone()).key(key.clone()),
+                };
                 handles
                     .push(producer.enqueue(record.header("eventID", format!("{id:032x}"))).await?);
             }
@@ -80,10 +83,14 @@ async fn connect(kafka: &Kafka, target: &Target) -> Result<producer::Producer, A
         Some((Sasl::ScramSha512, user, password)) => AuthConfig::sasl_scram_sha512(user, password),
     };
     if kafka.has_tls {
-        let public = TlsConfig::new().with_native_roots();
-        security = security.with_tls(
-            target.authorities.iter().fold(public, |tls, pem| tls.with_ca_cert_pem(pem.as_str())),
-        );
+        let mut tls = TlsConfig::new().with_native_roots();
+        if let Some(authorities) = &target.authorities {
+            tls = tls.with_ca_cert_pem(authorities.as_str());
+        }
+        if let Some((certificates, key)) = kafka.identity.0.clone() {
+            tls = tls.with_client_cert_pem(certificates, key.into_bytes());
+        }
+        security = security.with_tls(tls);
     }
     let client = krafka::Kafka::builder(brokers.join(",")).client_id("stator").security(security);
     let client = client
@@ -92,6 +99,13 @@ async fn connect(kafka: &Kafka, target: &Target) -> Result<producer::Producer, A
         .allow_auto_create_topics(false);
     let producer = client.connect().await.map_err(|error| answer(&error))?.producer();
     let producer = producer
+        .compression(match kafka.compression {
+            None => krafka::Compression::None,
+            Some(Compression::Gzip) => krafka::Compression::Gzip,
+            Some(Compression::Snappy) => krafka::Compression::Snappy,
+            Some(Compression::Lz4) => krafka::Compression::Lz4,
+            Some(Compression::Zstd) => krafka::Compression::Zstd,
+        })
         .acks(Acks::All)
         .idempotent(true)
         .linger(Duration::ZERO)

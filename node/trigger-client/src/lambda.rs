@@ -2,20 +2,16 @@
 
 use bytes::Bytes;
 use serde_json::Value;
-use stator_trigger::{Answer, Aws};
+use stator_trigger::Answer;
 
-use crate::aws::{Signer, text};
-use crate::web::{Response, Web, refusal};
+use crate::aws::{Service, text};
+use crate::web::{Response, refusal};
 
 const FUNCTION_ERROR: &str = "x-amz-function-error";
 const TIMED_OUT: &[u8] = b"Task timed out after";
 
-pub(crate) async fn invoke(
-    web: &Web,
-    signer: &Signer,
-    aws: &Aws,
-    body: &Bytes,
-) -> Result<Answer, Answer> {
+pub(crate) async fn invoke(service: Service<'_>, body: &Bytes) -> Result<Answer, Answer> {
+    let aws = service.aws;
     let (mut url, name) =
         (aws.endpoint.clone(), aws.resource.replace(':', "%3A").replace('$', "%24"));
     url.set_path(&format!(
@@ -24,10 +20,7 @@ pub(crate) async fn invoke(
     ));
     let headers =
         [("content-type", "application/json"), ("x-amz-invocation-type", "RequestResponse")];
-    Ok(answer(
-        signer.post(web, ("lambda", &aws.region, &url), &headers, body.clone()).await?,
-        aws.is_custom,
-    ))
+    Ok(answer(service.post(&url, &headers, body.clone()).await?, aws.is_custom))
 }
 
 /// The emulator has no header for a failure, so its body has to show it. Only the type of an error is passed on: its message may have items.

@@ -4,9 +4,13 @@
 //! is returned has a secret, or the path of a URL.
 
 mod aws;
+mod event_bridge;
 mod kafka;
 mod kinesis;
 mod lambda;
+mod queue;
+mod sns;
+mod sqs;
 mod web;
 mod webhook;
 
@@ -16,7 +20,7 @@ use std::time::Duration;
 use stator_trigger::{Answer, Call, Protocol, Target};
 use tokio::sync::OnceCell;
 
-use self::aws::Signer;
+use self::aws::{Service, Signer};
 use self::web::Web;
 
 /// Clients that are kept, at most. The one that was used longest ago goes.
@@ -63,30 +67,46 @@ impl Client {
         unix_seconds: u64,
     ) -> Result<Answer, Answer> {
         let web = || self.web.get_or_try_init(async || Web::new(target.authorities.as_deref()));
-        let signer = |aws| self.signer.get_or_try_init(async move || Signer::new(aws));
+        let service = async |name, aws| {
+            let signer = self.signer.get_or_try_init(async move || Signer::new(aws)).await?;
+            Ok(Service { name, aws, signer, web: web().await? })
+        };
+        let authorities = target.authorities.as_deref();
         match (&target.protocol, call) {
             (Protocol::Http(http), Call::Request { id, content_type, body }) => {
-                webhook::post(web().await?, http, (*id, content_type, body), unix_seconds).await
+                let request = (*id, *content_type, body);
+                webhook::post(web().await?, http, request, unix_seconds, target.timeout).await
             }
-            (Protocol::Http(http), Call::Probe) => web::probe(&http.url).await,
+            (Protocol::Http(http), Call::Probe) => web::probe(&http.url, authorities).await,
             (Protocol::Lambda(aws), Call::Request { body, .. }) => {
-                lambda::invoke(web().await?, signer(aws).await?, aws, body).await
+                lambda::invoke(service("lambda", aws).await?, body).await
             }
-            (Protocol::Lambda(aws), Call::Probe) => web::probe(&aws.endpoint).await,
-            (Protocol::Kinesis(aws), Call::Messages(all)) => {
-                kinesis::put(web().await?, signer(aws).await?, aws, all).await
-            }
-            (Protocol::Kinesis(aws), Call::Probe) => {
-                kinesis::probe(web().await?, signer(aws).await?, aws).await
-            }
+            (Protocol::Lambda(aws), Call::Probe) => web::probe(&aws.endpoint, authorities).await,
             (Protocol::Kafka(kafka), Call::Messages(all)) => {
                 self.producer.send(kafka, target, all).await
             }
             (Protocol::Kafka(kafka), Call::Probe) => self.producer.send(kafka, target, &[]).await,
-            (Protocol::Http(_) | Protocol::Lambda(_), Call::Messages(_))
-            | (Protocol::Kinesis(_) | Protocol::Kafka(_), Call::Request { .. }) => {
-                Err(Answer::Unavailable("the call is not of the target's kind".to_owned()))
+            (Protocol::Kinesis(aws), Call::Messages(all)) => {
+                kinesis::put(service("kinesis", aws).await?, all).await
             }
+            (Protocol::Kinesis(aws), Call::Probe) => {
+                kinesis::probe(service("kinesis", aws).await?).await
+            }
+            (Protocol::Sqs(aws), Call::Messages(all)) => {
+                sqs::send(service("sqs", aws).await?, all).await
+            }
+            (Protocol::Sqs(aws), Call::Probe) => sqs::probe(service("sqs", aws).await?).await,
+            (Protocol::Sns(aws), Call::Messages(all)) => {
+                sns::publish(service("sns", aws).await?, all).await
+            }
+            (Protocol::Sns(aws), Call::Probe) => sns::probe(service("sns", aws).await?).await,
+            (Protocol::EventBridge(aws), Call::Messages(all)) => {
+                event_bridge::put(service("events", aws).await?, all).await
+            }
+            (Protocol::EventBridge(aws), Call::Probe) => {
+                event_bridge::probe(service("events", aws).await?).await
+            }
+            _ => Err(Answer::Unavailable("the call is not of the target's kind".to_owned())),
         }
     }
 }
@@ -110,8 +130,7 @@ mod tests {
     fn a_target_with_another_secret_gets_another_client() {
         let clients = Clients::default();
         let client = |password: &str| {
-            let (brokers, topic) = (Vec::new(), "orders".to_owned());
-            let mut kafka = Kafka { brokers, topic, has_tls: false, login: Default::default() };
+            let mut kafka = Kafka::default();
             kafka.login.0 = Some((Sasl::Plain, "shop".to_owned(), password.to_owned()));
             clients.client(&Arc::new(Target {
                 protocol: Protocol::Kafka(kafka),

@@ -6,9 +6,11 @@ use std::net::SocketAddr;
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
-use reqwest::{Certificate, redirect};
+use reqwest::{Certificate, ClientBuilder, redirect};
 use stator_trigger::{Answer, address};
-use tokio::net::{TcpStream, lookup_host};
+use tokio::net::lookup_host;
+use tower::BoxError;
+use tower::util::MapResultLayer;
 use url::Url;
 
 use crate::{CONNECT_TIME, cause};
@@ -26,16 +28,18 @@ pub(crate) struct Response {
 
 impl Web {
     pub(crate) fn new(authorities: Option<&str>) -> Result<Self, Answer> {
+        Self::with(authorities, reqwest::Client::builder)
+    }
+
+    fn with(authorities: Option<&str>, begin: fn() -> ClientBuilder) -> Result<Self, Answer> {
         let unusable = |error: reqwest::Error| {
             Answer::Unavailable(format!("no client can be made: {}", cause(&error)))
         };
         let authorities = Certificate::from_pem_bundle(authorities.unwrap_or_default().as_bytes())
             .map_err(unusable)?;
         let builder = || {
-            let builder = reqwest::Client::builder()
-                .redirect(redirect::Policy::none())
-                .no_proxy()
-                .dns_resolver(Resolver);
+            let builder =
+                begin().redirect(redirect::Policy::none()).no_proxy().dns_resolver(Resolver);
             builder
                 .connect_timeout(CONNECT_TIME)
                 .user_agent(concat!("stator/", env!("CARGO_PKG_VERSION")))
@@ -98,16 +102,20 @@ pub(crate) fn refusal(status: StatusCode, detail: Option<&str>) -> Answer {
     }
 }
 
-/// Connects and sends nothing: any request might be taken for a call.
-pub(crate) async fn probe(url: &Url) -> Result<Answer, Answer> {
-    let place = format!(
-        "{}:{}",
-        url.host_str().unwrap_or_default(),
-        url.port_or_known_default().unwrap_or_default()
-    );
-    let connected = async { TcpStream::connect(look_up(&place).await?.as_slice()).await };
-    connected.await.map_err(|error| Answer::Unavailable(format!("it is not reached: {error}")))?;
-    Ok(Answer::Taken(Bytes::new()))
+/// How a probe ends that has its connection.
+const CONNECTED: &str = "the probe is connected";
+
+/// Connects, with TLS if the URL says so, and sends nothing: any request might be taken for a call.
+pub(crate) async fn probe(url: &Url, authorities: Option<&str>) -> Result<Answer, Answer> {
+    fn hang_up<T>(connection: Result<T, BoxError>) -> Result<T, BoxError> {
+        connection.and(Err(CONNECTED.into()))
+    }
+    let begin = || reqwest::Client::builder().connector_layer(MapResultLayer::new(hang_up));
+    let called = Web::with(authorities, begin)?.post(url, HeaderMap::new(), Bytes::new()).await;
+    match called {
+        Err(answer) if answer.problem().is_some_and(|why| !why.ends_with(CONNECTED)) => Err(answer),
+        Ok(_) | Err(_) => Ok(Answer::Taken(Bytes::new())),
+    }
 }
 
 /// The addresses of `HOST:PORT` that may be called.

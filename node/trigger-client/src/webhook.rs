@@ -1,11 +1,10 @@
 //! A POST to any service, with the headers of Standard Webhooks.
 
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD as BASE64;
+use std::time::Duration;
+
 use bytes::Bytes;
-use hmac::{Hmac, KeyInit as _, Mac as _};
-use http::{HeaderMap, HeaderValue};
-use sha2::Sha256;
+use http::{HeaderMap, HeaderValue, StatusCode};
+use stator_trigger::webhook::{PROBLEM_HEADER, Signed, TIMEOUT_HEADER};
 use stator_trigger::{Answer, Http};
 
 use crate::web::{Web, refusal};
@@ -15,15 +14,17 @@ pub(crate) async fn post(
     http: &Http,
     (id, content_type, body): (u128, &str, &Bytes),
     unix_seconds: u64,
+    timeout: Duration,
 ) -> Result<Answer, Answer> {
     let id = format!("msg_{id:032x}");
-    let signatures: Vec<_> =
-        http.signing_keys.0.iter().map(|key| signature(key, &id, unix_seconds, body)).collect();
+    let signed = Signed { id: &id, unix_seconds, body };
+    let signatures: Vec<_> = http.signing_keys.0.iter().map(|key| signed.signature(key)).collect();
     let all = [
         ("content-type", Some(content_type.to_owned())),
         ("webhook-id", Some(id)),
         ("webhook-timestamp", Some(unix_seconds.to_string())),
         ("webhook-signature", (!signatures.is_empty()).then(|| signatures.join(" "))),
+        (TIMEOUT_HEADER, Some(timeout.as_secs().to_string())),
         ("authorization", http.authorization.0.clone()),
     ];
     let mut headers = HeaderMap::new();
@@ -35,13 +36,12 @@ pub(crate) async fn post(
     let response = web.post(&http.url, headers, body.clone()).await?;
     Ok(if response.status.is_success() {
         Answer::Taken(response.body)
+    } else if let Some(problem) = response.headers.get(PROBLEM_HEADER) {
+        match response.status {
+            StatusCode::TOO_MANY_REQUESTS => Answer::Busy,
+            status => refusal(status, problem.to_str().ok()),
+        }
     } else {
         refusal(response.status, None)
     })
-}
-
-fn signature(key: &[u8], id: &str, unix_seconds: u64, body: &[u8]) -> String {
-    let mac = Hmac::<Sha256>::new_from_slice(key).expect("a key of HMAC may have any length");
-    let mac = mac.chain_update(format!("{id}.{unix_seconds}.")).chain_update(body);
-    format!("v1,{}", BASE64.encode(mac.finalize().into_bytes()))
 }

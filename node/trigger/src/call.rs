@@ -1,13 +1,15 @@
 //! What is sent to a target, and what comes back.
 
+use std::collections::HashMap;
+
 use bytes::Bytes;
 use serde_json::{Value, json};
 use stator_admin::api::trigger::BodyFormat;
 use stator_model::Timestamp;
-use xxhash_rust::xxh3::Xxh3;
+use xxhash_rust::xxh3::{Xxh3, xxh3_128_with_seed};
 
 use crate::record::parse;
-use crate::{Protocol, Record, Target};
+use crate::{Protocol, Record, Target, file};
 
 const JSON: &str = "application/json";
 
@@ -23,21 +25,41 @@ pub enum Call {
         /// The body.
         body: Bytes,
     },
-    /// To Kafka or Kinesis. Two have the same key only if the target keeps their order.
+    /// To a topic, a stream, a queue or a bus.
     Messages(Vec<Message>),
+    /// To an object store.
+    File {
+        /// The name of the object.
+        name: String,
+        /// Its bytes.
+        body: Bytes,
+    },
     /// Nothing: it only shows whether the target is there.
     Probe,
 }
 
-/// A record for Kafka or Kinesis.
+/// A record as a message of its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Message {
     /// That of the record.
     pub id: u128,
-    /// What decides its partition or shard.
+    /// What decides its partition, shard or group.
     pub key: Bytes,
-    /// The record.
+    /// The record. It is empty in a tombstone.
     pub value: Bytes,
+    /// A FIFO queue drops a message that repeats this. A retry keeps it; a replay and another trigger do not.
+    pub deduplication: u128,
+}
+
+/// The trigger that makes a call.
+#[derive(Clone, Debug, Default)]
+pub struct Sender {
+    /// Its name.
+    pub name: String,
+    /// The ARN of its table.
+    pub source: String,
+    /// It differs between triggers of a table, and for each replay and each resend.
+    pub run: u64,
 }
 
 /// What comes back. A text says what happened, and has nothing of the records.
@@ -51,6 +73,8 @@ pub enum Answer {
     Unanswered(String),
     /// The target is away or busy, or is not set up for it. Only the age of the records ends such attempts.
     Unavailable(String),
+    /// A runner has no process free. That is no failure, and another runner may have one.
+    Busy,
     /// The target takes no call of that size. That uses no attempt.
     TooLarge(String),
     /// Whether the target has taken each message, and its answer to the others.
@@ -70,6 +94,7 @@ impl Answer {
     pub fn problem(&self) -> Option<&str> {
         match self {
             Self::Taken(_) => None,
+            Self::Busy => Some("all its processes are busy"),
             Self::Failed(why)
             | Self::Unanswered(why)
             | Self::Unavailable(why)
@@ -86,21 +111,25 @@ impl Answer {
 }
 
 impl Call {
-    /// The call that gives these records to a target. `source` is the ARN of their table.
-    pub fn of(records: &[Record], target: &Target, source: &str) -> Self {
+    /// The call that gives these records to a target.
+    pub fn of(records: &[Record], target: &Target, sender: &Sender) -> Self {
         let format = match &target.protocol {
             Protocol::Http(http) => http.format,
             Protocol::Lambda(_) => BodyFormat::Lambda,
-            Protocol::Kafka(_) | Protocol::Kinesis(_) => {
-                let message = |it: &Record| Message {
-                    id: it.id,
-                    key: key(it, target),
-                    value: it.json.clone(),
-                };
+            Protocol::Files(files) => {
+                let name = file::name(records, files, &sender.name);
+                return Self::File { name, body: file::body(records).into() };
+            }
+            Protocol::Kafka(_)
+            | Protocol::Kinesis(_)
+            | Protocol::Sqs(_)
+            | Protocol::Sns(_)
+            | Protocol::EventBridge(_) => {
+                let message = |record| message(record, target, sender);
                 return Self::Messages(records.iter().map(message).collect());
             }
         };
-        let events = || records.iter().map(|record| cloud_event(record, source));
+        let events = || records.iter().map(|record| cloud_event(record, &sender.source));
         let (content_type, body) = match format {
             BodyFormat::Lambda => (JSON, lambda_event(records)),
             BodyFormat::CloudEvents => ("application/cloudevents+json", join(b"", events(), b"")),
@@ -111,22 +140,28 @@ impl Call {
         Self::Request { id: id_of(records), content_type, body: body.into() }
     }
 
-    /// The call that gives a document to a target as it is. For Kafka and Kinesis it is one message.
+    /// The call that gives a document to a target as it is. Where records are messages, it is one.
     pub fn of_document(id: u128, body: Bytes, target: &Target) -> Self {
-        match target.is_log() {
-            true => {
-                Self::Messages(vec![Message { id, key: format!("{id:032X}").into(), value: body }])
-            }
-            false => Self::Request { id, content_type: JSON, body },
+        if target.has_handler() {
+            return Self::Request { id, content_type: JSON, body };
         }
+        let (key, deduplication) = (format!("{id:032X}").into(), xxh3_128_with_seed(&body, 0));
+        Self::Messages(vec![Message { id, key, value: body, deduplication }])
     }
 }
 
-/// A key of Kinesis has 256 characters at most, so it is a hash, as with DynamoDB.
-fn key(record: &Record, target: &Target) -> Bytes {
-    match target.protocol {
-        Protocol::Kinesis(_) => format!("{:032X}", record.key_hash()).into(),
-        Protocol::Kafka(_) | Protocol::Http(_) | Protocol::Lambda(_) => record.key.clone(),
+fn message(record: &Record, target: &Target, sender: &Sender) -> Message {
+    let (key, is_tombstone) = if let Protocol::Kafka(kafka) = &target.protocol {
+        (record.key.clone(), kafka.has_tombstones && record.is_removal)
+    } else {
+        // The services of AWS take only short keys.
+        (format!("{:032X}", record.key_hash()).into(), false)
+    };
+    Message {
+        id: record.id,
+        key,
+        value: if is_tombstone { Bytes::new() } else { record.json.clone() },
+        deduplication: xxh3_128_with_seed(&record.id.to_be_bytes(), sender.run),
     }
 }
 
@@ -151,7 +186,7 @@ fn join(start: &[u8], parts: impl Iterator<Item = impl AsRef<[u8]>>, end: &[u8])
 }
 
 fn cloud_event(record: &Record, source: &str) -> Vec<u8> {
-    let (id, time, source) = (record.id, record.at.millis(), json!(source));
+    let (id, time, source) = (record.id, record.time, json!(source));
     let head = format!(
         r#"{{"specversion":"1.0","id":"{id:032x}","source":{source},"type":"dev.stator.change","time":"{time}","datacontenttype":"{JSON}","data":"#
     );
@@ -164,9 +199,12 @@ pub(crate) fn passed(answer: &[u8], records: &[Record]) -> usize {
         return records.len();
     }
     let Some(answer) = parse(answer) else { return 0 };
+    // The items of a load are not in the order of their numbers, and two may share one.
+    let places: HashMap<_, _> =
+        records.iter().enumerate().rev().map(|(at, it)| (it.at, at)).collect();
     let place = |entry: &Value| {
         let at = Timestamp::of_sequence_number(entry.get("itemIdentifier")?.as_str()?)?;
-        records.binary_search_by_key(&at, |it| it.at).ok()
+        places.get(&at).copied()
     };
     match answer.get("batchItemFailures") {
         None | Some(Value::Null) => records.len(),
@@ -181,6 +219,16 @@ pub(crate) fn passed(answer: &[u8], records: &[Record]) -> usize {
 mod tests {
     use super::*;
     use crate::record::tests::record;
+    use crate::settings::tests::settings;
+
+    #[test]
+    fn a_fifo_queue_can_tell_a_retry_from_a_replay() {
+        let queue = json!({"target": {"sqs": {"queueARN": "arn:aws:sqs:here-1:1:q.fifo"}}});
+        let target = settings(&queue).unwrap().target;
+        let call = |run| Call::of(&[record(1, 0)], &target, &Sender { run, ..Sender::default() });
+        assert_eq!(call(1), call(1));
+        assert_ne!(call(1), call(2));
+    }
 
     #[test]
     fn a_partial_answer_is_read_as_lambda_reads_it() {

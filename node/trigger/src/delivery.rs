@@ -4,20 +4,27 @@
 //! the first record that is neither taken nor given up.
 
 use std::collections::{HashMap, HashSet, VecDeque};
+use std::time::Duration;
 
 use stator_model::{UnixMillis, planted};
 
 use crate::call::passed;
 use crate::{Answer, Cause, Failure, Record, Settings};
 
-/// Bytes of the records of a call, at most. Lambda takes 6 MiB, and Kinesis as much in base64.
-const CALL_BYTES: usize = 5 << 20;
+/// The pauses after the second failure in a row, and after each further one twice as long. So halving a batch is quick.
+const FIRST_PAUSE: Duration = Duration::from_millis(50);
+const LONGEST_PAUSE: Duration = Duration::from_secs(5);
+/// The same after the first of a limited number of attempts. Three retries then outlast a restart of some seconds.
+const FIRST_PAUSE_OF_ATTEMPTS: Duration = Duration::from_millis(500);
 
 /// See the module.
 #[derive(Debug)]
 pub struct Delivery<'a> {
     settings: &'a Settings,
     batches: VecDeque<Batch>,
+    /// Calls in a row that have failed.
+    failures: u32,
+    pause: Duration,
 }
 
 #[derive(Debug, Default)]
@@ -58,30 +65,19 @@ pub enum Step<'a> {
 }
 
 impl<'a> Delivery<'a> {
-    /// The deliveries of these records, which are in order. They may run side by side.
-    pub fn all(records: Vec<Record>, settings: &'a Settings) -> Vec<Self> {
-        let mut lanes = vec![Vec::new(); settings.lanes];
-        for record in records {
-            let lane = if settings.lanes == 1 {
-                0
-            } else {
-                (record.key_hash() % settings.lanes as u128) as usize
-            };
-            lanes.get_mut(lane).into_iter().for_each(|lane| lane.push(record.clone()));
-        }
-        lanes.into_iter().filter(|it| !it.is_empty()).map(|it| Self::of(it, settings)).collect()
-    }
-
-    /// One delivery for all of these records.
+    /// The delivery of these records, which are in order.
     pub fn of(records: Vec<Record>, settings: &'a Settings) -> Self {
-        let rounds = if settings.target.keeps_order() { vec![records] } else { rounds(records) };
+        let limits = settings.target.limits();
+        let most_records = limits.records.min(settings.batch_size);
+        let most_bytes = limits.bytes.min(settings.batch_bytes);
+        let rounds = if limits.one_of_each_item { rounds(records) } else { vec![records] };
         let mut batches: VecDeque<Batch> = VecDeque::new();
         for round in rounds {
             let (mut room, mut bytes) = (0, 0);
             for record in round {
-                if room == 0 || bytes + record.json.len() > CALL_BYTES {
+                if room == 0 || bytes + record.json.len() > most_bytes {
                     batches.push_back(Batch::default());
-                    (room, bytes) = (settings.per_call(), 0);
+                    (room, bytes) = (most_records, 0);
                 }
                 (room, bytes) = (room - 1, bytes + record.json.len());
                 if let Some(batch) = batches.back_mut() {
@@ -89,13 +85,18 @@ impl<'a> Delivery<'a> {
                 }
             }
         }
-        Self { settings, batches }
+        Self { settings, batches, failures: 0, pause: Duration::ZERO }
+    }
+
+    /// How long to wait before the next call.
+    pub const fn pause(&self) -> Duration {
+        self.pause
     }
 
     /// What it needs next. Records from before `oldest` are too old.
     pub fn next(&mut self, oldest: UnixMillis) -> Step<'_> {
         let Some(batch) = self.batches.front() else { return Step::Done };
-        let old = batch.records.partition_point(|it| it.at.millis() < oldest);
+        let old = batch.records.partition_point(|it| it.time < oldest);
         let (count, cause) = match self.settings.retries {
             _ if batch.is_too_large => (1, Cause::RecordTooLarge),
             Some(retries) if batch.calls > retries => {
@@ -107,6 +108,7 @@ impl<'a> Delivery<'a> {
             return self.batches.front().map_or(Step::Done, |batch| Step::Send(&batch.records));
         }
         let (calls, problem) = (batch.calls, batch.problem.clone());
+        (self.failures, self.pause) = (0, Duration::ZERO);
         Step::GiveUp(Failure { records: self.take(count), cause, calls, problem })
     }
 
@@ -129,9 +131,14 @@ impl<'a> Delivery<'a> {
             Answer::Failed(_)
             | Answer::Unanswered(_)
             | Answer::Unavailable(_)
+            | Answer::Busy
             | Answer::TooLarge(_) => (Vec::new(), answer),
         };
         let delivered = batch.remove_taken(&is_taken);
+        self.pause = Duration::ZERO;
+        if delivered > 0 {
+            self.failures = 0;
+        }
         if batch.records.is_empty() {
             self.batches.pop_front();
             return (delivered, None);
@@ -139,6 +146,7 @@ impl<'a> Delivery<'a> {
         batch.problem = rest.problem().map(str::to_owned);
         let (is_harm, halves) = match rest {
             Answer::Unavailable(_) => (delivered == 0, false),
+            Answer::Busy => (false, false),
             Answer::TooLarge(_) => {
                 batch.is_too_large = sent == 1;
                 (sent == 1, true)
@@ -147,10 +155,17 @@ impl<'a> Delivery<'a> {
             _ if self.settings.bisects && sent > 1 => (true, delivered == 0),
             Answer::Failed(_) | Answer::Unanswered(_) | Answer::Taken(_) | Answer::Partly(..) => {
                 batch.calls += 1;
+                if self.settings.retries.is_some() {
+                    self.pause = doubled(FIRST_PAUSE_OF_ATTEMPTS, batch.calls - 1);
+                }
                 (true, false)
             }
         };
         let problem = batch.problem.clone().filter(|_| is_harm);
+        self.failures = self.failures.saturating_add(is_harm.into());
+        if let Some(times) = self.failures.checked_sub(2).filter(|_| is_harm) {
+            self.pause = self.pause.max(doubled(FIRST_PAUSE, times));
+        }
         if halves && batch.records.len() > 1 {
             let records = batch.records.drain(..batch.records.len() / 2).collect();
             let first = Batch { records, problem: batch.problem.clone(), ..*batch };
@@ -165,6 +180,10 @@ impl<'a> Delivery<'a> {
         self.batches.pop_front_if(|it| it.records.is_empty());
         taken.unwrap_or_default()
     }
+}
+
+fn doubled(first: Duration, times: u32) -> Duration {
+    first.saturating_mul(2_u32.saturating_pow(times)).min(LONGEST_PAUSE)
 }
 
 /// The first change of each item, then the second of each, and so on.
@@ -292,6 +311,20 @@ mod tests {
     }
 
     #[test]
+    fn a_limited_number_of_attempts_is_not_spent_at_once() {
+        let pauses = |fields: Value| {
+            let settings = settings(&fields).unwrap();
+            let mut delivery = Delivery::of(vec![record(0, 0)], &settings);
+            [(); 3].map(|()| {
+                delivery.answered(Answer::Failed(String::new()));
+                delivery.pause().as_millis()
+            })
+        };
+        assert_eq!(pauses(json!({"maximumRetryAttempts": 3})), [500, 1_000, 2_000]);
+        assert_eq!(pauses(json!({})), [0, 50, 100]);
+    }
+
+    #[test]
     fn only_age_ends_the_calls_to_a_target_that_is_away() {
         let settings = settings(&json!({"maximumRetryAttempts": 0})).unwrap();
         let mut delivery = Delivery::of(vec![record(0, 0)], &settings);
@@ -315,19 +348,18 @@ mod tests {
         fn each_record_is_taken_or_given_up_once_and_in_the_order_of_its_item(
             items in prop::collection::vec(0..5_u8, 1..40),
             answers in prop::collection::vec((0..7_u8, any::<u8>()), 0..60),
-            (lanes, size, retries, bisects, is_log) in (1..4, 1..9, -1..2, any::<bool>(), any::<bool>()),
+            (size, retries, bisects, is_log) in (1..9, -1..2, any::<bool>(), any::<bool>()),
         ) {
-            let mut fields = json!({"parallelizationFactor": lanes, "batchSize": size, "maximumRetryAttempts": retries, "bisectBatchOnFunctionError": bisects});
+            let mut fields = json!({"batchSize": size, "maximumRetryAttempts": retries, "bisectBatchOnFunctionError": bisects});
             if is_log {
                 fields["target"] = json!({"kinesis": {"streamARN": "arn:aws:kinesis:here-1:1:stream/s"}});
             }
             let (settings, mut answers, mut ended) = (settings(&fields).unwrap(), answers.into_iter(), Vec::new());
             let records: Vec<_> = (0..).zip(items).map(|(number, item)| record(number, item)).collect();
-            let mut all = Delivery::all(records.clone(), &settings);
-            // The lanes take turns.
-            while let Some(mut delivery) = all.pop() {
+            let mut delivery = Delivery::of(records.clone(), &settings);
+            loop {
                 match delivery.next(UnixMillis(0)) {
-                    Step::Done => continue,
+                    Step::Done => break,
                     Step::GiveUp(failure) => ended.extend(failure.records),
                     Step::Send(sent) => {
                         let (sent, keys) = (sent.to_vec(), sent.iter().map(|it| &it.key).collect::<BTreeSet<_>>().len());
@@ -342,7 +374,6 @@ mod tests {
                         ended.extend(taken);
                     }
                 }
-                all.insert(0, delivery);
             }
             let by_item = |mut all: Vec<Record>| { all.sort_by_key(|it| it.key.clone()); all };
             prop_assert_eq!(by_item(ended), by_item(records));

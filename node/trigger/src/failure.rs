@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use serde_json::{Value, json};
-use stator_model::UnixMillis;
+use stator_model::{Timestamp, UnixMillis};
 
 use crate::Record;
 use crate::call::{id_of, lambda_event};
@@ -40,11 +40,8 @@ impl Failure {
 
     /// The name of its object. Names are in the order of the first records.
     pub fn object_name(&self) -> String {
-        format!(
-            "{}-{:032x}.json",
-            self.records.first().map(Record::sequence).unwrap_or_default(),
-            self.id()
-        )
+        let first = self.records.first().map(Record::sequence).unwrap_or_default();
+        format!("{first}-{:032x}-{}-{:?}.json", self.id(), self.records.len(), self.cause)
     }
 
     /// Takes the later half of its records away; `None` if it has only one.
@@ -68,8 +65,7 @@ impl Failure {
 
     fn describe(&self, function: &str, shard: &str, now: UnixMillis) -> Value {
         let (first, last) = (self.records.first(), self.records.last());
-        let time =
-            |record: Option<&Record>| record.map(|it| it.at.millis().whole_second().to_string());
+        let time = |record: Option<&Record>| record.map(|it| it.time.whole_second().to_string());
         let stream = first.and_then(|it| Some(parse(&it.json)?.get_mut("eventSourceARN")?.take()));
         json!({
             "version": "1.0",
@@ -93,10 +89,40 @@ impl Failure {
         })
     }
 
-    /// The records in such a document; `None` if it is none.
-    pub fn records_in(document: &[u8]) -> Option<Vec<Record>> {
-        let event = parse(parse(document)?.get("payload")?.as_str()?.as_bytes())?;
-        event.get("Records")?.as_array()?.iter().map(Record::of_json).collect()
+    /// The ARN of the stream in such a document, and its records, marked as sent again; `None` if it is none.
+    pub fn records_in(document: &[u8]) -> Option<(String, Vec<Record>)> {
+        let document = parse(document)?;
+        let stream =
+            document.pointer("/DDBStreamBatchInfo/streamArn")?.as_str().unwrap_or_default();
+        let mut event = parse(document.get("payload")?.as_str()?.as_bytes())?;
+        let records = event.get_mut("Records")?.as_array_mut()?.drain(..).map(Record::resent);
+        Some((stream.to_owned(), records.collect::<Option<_>>()?))
+    }
+}
+
+/// What the [name of an object](Failure::object_name) says.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoredBatch<'a> {
+    /// The place of its first record.
+    pub first: Timestamp,
+    /// Its id, in hexadecimal.
+    pub id: &'a str,
+    /// How many records it has. Names from before feature level 15 lack this and the cause.
+    pub records: Option<u64>,
+    /// Why it was given up.
+    pub cause: Option<&'a str>,
+}
+
+impl<'a> StoredBatch<'a> {
+    /// `None` if no trigger has given that name.
+    pub fn named(object: &'a str) -> Option<Self> {
+        let mut parts = object.rsplit('/').next()?.strip_suffix(".json")?.split('-');
+        Some(Self {
+            first: Timestamp::of_sequence_number(parts.next()?)?,
+            id: parts.next()?,
+            records: parts.next().and_then(|count| count.parse().ok()),
+            cause: parts.next(),
+        })
     }
 }
 
@@ -115,7 +141,20 @@ mod tests {
             problem: None,
         };
         let document = failure.document("f", "s", UnixMillis(0));
-        assert_eq!(Failure::records_in(&document), Some(records));
+        let (_, resent) = Failure::records_in(&document).unwrap();
+        assert_eq!(resent.len(), 2);
+        for (resent, record) in resent.into_iter().zip(records) {
+            let mut json = parse(&record.json).unwrap();
+            json["statorDelivery"] = "RESEND".into();
+            assert_eq!(resent, Record { json: json.to_string().into(), ..record });
+        }
+        let (name, id) = (failure.object_name(), format!("{:032x}", failure.id()));
+        let cause = Some("RetryAttemptsExhausted");
+        let stored = StoredBatch { first: record(3, 1).at, id: &id, records: Some(2), cause };
+        assert_eq!(StoredBatch::named(&format!("a-b/{name}")).as_ref(), Some(&stored));
+        let older = format!("{}-{id}.json", record(3, 1).sequence());
+        let stored = StoredBatch { records: None, cause: None, ..stored };
+        assert_eq!(StoredBatch::named(&older), Some(stored));
         let document = parse(&document).unwrap();
         assert_eq!(document["requestContext"]["condition"], "RetryAttemptsExhausted");
         assert_eq!(document["DDBStreamBatchInfo"]["endSequenceNumber"], record(5, 2).sequence());

@@ -2,29 +2,33 @@
 //!
 //! ```text
 //! spec ──check──► Settings
-//! change log ──► Record ──filter──► Delivery ──► Call ──► the target ──► Answer ──► Delivery: go on, retry, halve or give up
+//! change log ──► Record ──filter──► Backlog ──► Delivery ──► Call ──► the target ──► Answer ──► Delivery: go on, retry, halve or give up
 //! ```
 //!
 //! `stator_coordinator::triggers` runs that at the leader of each partition, and `stator_trigger_client` makes the calls.
 
 pub mod address;
+mod backlog;
 mod call;
 mod delivery;
 mod failure;
+mod file;
 mod filter;
 mod leases;
 mod record;
 mod settings;
 mod target;
+pub mod webhook;
 
-pub use call::{Answer, Call, Message};
+pub use backlog::Backlog;
+pub use call::{Answer, Call, Message, Sender};
 pub use delivery::{Delivery, Step};
-pub use failure::{Cause, Failure};
+pub use failure::{Cause, Failure, StoredBatch};
 pub use filter::Filter;
 pub use leases::Leases;
 pub use record::Record;
 pub use settings::{OnFailure, Settings, parse_time, secrets_of};
-pub use target::{Aws, AwsKey, Http, Kafka, Protocol, Target};
+pub use target::{Aws, AwsKey, Files, Http, Kafka, Protocol, Target};
 
 use stator_admin::Violation;
 

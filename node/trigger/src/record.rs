@@ -4,17 +4,21 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
 use bytes::Bytes;
 use serde_json::{Value, json};
-use stator_model::Timestamp;
 use stator_model::trigger::Precision;
+use stator_model::{Timestamp, UnixMillis};
 use xxhash_rust::xxh3::xxh3_128;
 
 /// See the module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// The same whenever it is sent, and that of no other record of its table.
+    /// The same whenever it is sent, and that of no other record.
     pub id: u128,
     /// Its place in its partition.
     pub at: Timestamp,
+    /// When the change was made, or the item loaded.
+    pub time: UnixMillis,
+    /// Whether it is a REMOVE.
+    pub is_removal: bool,
     /// The key of its item, in JSON.
     pub key: Bytes,
     /// All of it, in JSON.
@@ -77,12 +81,20 @@ impl Record {
         Self { json: record.to_string().into(), ..self }
     }
 
-    /// A record of an event that was stored; `None` if it is none.
-    pub(crate) fn of_json(record: &Value) -> Option<Self> {
+    /// A record of an event that was stored, marked as one that is sent again; `None` if it is none.
+    pub(crate) fn resent(mut record: Value) -> Option<Self> {
+        record.as_object_mut()?.insert("statorDelivery".to_owned(), "RESEND".into());
         let text = |path| record.pointer(path)?.as_str();
+        let at = Timestamp::of_sequence_number(text("/dynamodb/SequenceNumber")?)?;
+        let second =
+            record.pointer("/dynamodb/ApproximateCreationDateTime").and_then(Value::as_u64);
+        let loaded =
+            second.filter(|_| at.is_loaded()).map(|it| UnixMillis(it.saturating_mul(1_000)));
         Some(Self {
             id: u128::from_str_radix(text("/eventID")?, 16).ok()?,
-            at: Timestamp::of_sequence_number(text("/dynamodb/SequenceNumber")?)?,
+            at,
+            time: loaded.unwrap_or(at.millis()),
+            is_removal: text("/eventName") == Some("REMOVE"),
             key: record.pointer("/dynamodb/Keys")?.to_string().into(),
             json: record.to_string().into(),
             shard: Timestamp::ZERO,
@@ -119,8 +131,6 @@ fn encode_value_again(typed: &mut Value) {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    use stator_model::UnixMillis;
-
     use super::*;
 
     /// The change with this number, of the item with this one.
@@ -131,6 +141,8 @@ pub(crate) mod tests {
         Record {
             id: number.into(),
             at,
+            time: at.millis(),
+            is_removal: false,
             key: key.to_string().into(),
             json: json.to_string().into(),
             shard: Timestamp::ZERO,

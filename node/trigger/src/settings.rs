@@ -4,13 +4,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stator_admin::Violation;
-use stator_admin::api::trigger::{BodyFormat, DeclareTrigger, TargetSpec, TriggerSpec};
+use stator_admin::api::trigger::{DeclareTrigger, TargetSpec, TriggerSpec};
 use stator_model::trigger::Secrets;
 use stator_model::{STREAM_RETENTION_MILLIS, UnixMillis};
 
 use crate::{Filter, Protocol, Target, within, wrong};
 
 const BATCH_SIZE: u32 = 100;
+/// Lambda takes 6 MiB, and Kinesis as much in base64. A file of Firehose has so much, too.
+const BATCH_BYTES: u32 = 5 << 20;
+const FILE_BYTES: u32 = 16 << 20;
+/// More records than a file has room for.
+const FILE_RECORDS: u32 = 100_000;
+/// As with Firehose.
+const FILE_SECONDS: u32 = 300;
 const FILTERS: usize = 5;
 
 /// The Secrets of a declaration, as the catalog keeps them: only those that it names.
@@ -35,6 +42,8 @@ pub struct Settings {
     pub is_enabled: bool,
     /// Records of a call, at most.
     pub batch_size: usize,
+    /// Bytes of these, at most, unless it is one.
+    pub batch_bytes: usize,
     /// How long records wait for a batch to fill.
     pub window: Duration,
     /// Calls at once for a partition.
@@ -78,6 +87,10 @@ impl Settings {
         let on_failure = spec.destination_config.as_ref().map(|it| {
             match (&it.on_failure.object_store, &it.on_failure.target) {
                 (Some(store), None) => Ok(OnFailure::Store(store.clone())),
+                (None, Some(other)) if other.event_bridge.is_some() || other.object_store.is_some() => {
+                    let problem = "cannot be eventBridge or objectStore: for a store, use onFailure.objectStore";
+                    Err(wrong("spec.destinationConfig.onFailure.target", problem))
+                }
                 (None, Some(other)) => {
                     target("spec.destinationConfig.onFailure.target", other).map(OnFailure::Target)
                 }
@@ -103,7 +116,7 @@ impl Settings {
             ));
         }
         let reports_failures = !spec.function_response_types.is_empty();
-        if reports_failures && target.is_log() {
+        if reports_failures && !target.has_handler() {
             return Err(wrong("functionResponseTypes", "is for the targets http and lambda"));
         }
         if let Some(time) = &spec.replay_from {
@@ -123,12 +136,20 @@ impl Settings {
             0,
             300,
         )?;
+        let is_file = matches!(target.protocol, Protocol::Files(_));
+        let batch_size = within("batchSize", spec.batch_size, 1, 10_000)?;
+        let most_bytes = if is_file { FILE_BYTES } else { BATCH_BYTES };
+        let batch_bytes = within("batchBytes", spec.batch_bytes, 1_024, most_bytes)?;
+        let window = seconds(window.unwrap_or(if is_file { FILE_SECONDS } else { 0 }));
+        let max_age = age.map_or(Duration::MAX, seconds);
         Ok(Self {
             target,
             is_enabled: spec.enabled != Some(false),
-            batch_size: within("batchSize", spec.batch_size, 1, 10_000)?.unwrap_or(BATCH_SIZE)
+            batch_size: batch_size.unwrap_or(if is_file { FILE_RECORDS } else { BATCH_SIZE })
                 as usize,
-            window: seconds(window.unwrap_or(0)),
+            batch_bytes: batch_bytes.unwrap_or(BATCH_BYTES) as usize,
+            // Else records would be too old for their first call.
+            window: window.min(max_age / 2),
             lanes: within("parallelizationFactor", spec.parallelization_factor, 1, 10)?.unwrap_or(1)
                 as usize,
             retries: within(
@@ -137,23 +158,12 @@ impl Settings {
                 0,
                 10_000,
             )?,
-            max_age: age
-                .map_or(Duration::MAX, seconds)
-                .min(Duration::from_millis(STREAM_RETENTION_MILLIS)),
+            max_age: max_age.min(Duration::from_millis(STREAM_RETENTION_MILLIS)),
             bisects: spec.bisect_batch_on_function_error == Some(true),
             reports_failures,
             filter: filter(spec)?,
             on_failure,
         })
-    }
-
-    /// Records of a call, at most, in the format of the target.
-    pub(crate) fn per_call(&self) -> usize {
-        match &self.target.protocol {
-            Protocol::Http(http) if http.format == BodyFormat::CloudEvents => 1,
-            Protocol::Kinesis(_) => self.batch_size.min(500),
-            Protocol::Http(_) | Protocol::Lambda(_) | Protocol::Kafka(_) => self.batch_size,
-        }
     }
 }
 
@@ -217,6 +227,12 @@ pub(crate) mod tests {
     }
 
     #[test]
+    fn a_record_gets_a_call_before_it_is_too_old() {
+        let fields = json!({"maximumBatchingWindowInSeconds": 60, "maximumRecordAgeInSeconds": 60});
+        assert_eq!(settings(&fields).unwrap().window, Duration::from_secs(30));
+    }
+
+    #[test]
     fn what_is_wrong_is_named_by_its_path() {
         let kafka = json!({"brokers": ["a:1"], "topic": "t"});
         let http =
@@ -227,6 +243,22 @@ pub(crate) mod tests {
             (json!({"tumblingWindowInSeconds": 60}), "tumblingWindowInSeconds", "not supported"),
             (json!({"replayFrom": "yesterday"}), "replayFrom", "a time such as"),
             (json!({"target": {}}), "target", "one of http"),
+            (json!({"batchBytes": 6 << 20}), "batchBytes", "from 1024 to 5242880"),
+            (
+                json!({"target": {"sqs": {"queueARN": "https://sqs.eu-west-1.amazonaws.com/1/q"}}}),
+                "target.sqs.queueARN",
+                "such as arn:aws:sqs:eu-west-1:123456789012:NAME",
+            ),
+            (
+                json!({"target": {"objectStore": {"name": "s", "folder": "a/../b"}}}),
+                "target.objectStore.folder",
+                "with '/' between",
+            ),
+            (
+                json!({"destinationConfig": {"onFailure": {"target": {"objectStore": {"name": "s"}}}}}),
+                "destinationConfig.onFailure.target",
+                "use onFailure.objectStore",
+            ),
             (
                 json!({"target": {"http": {"url": "http://169.254.169.254"}}}),
                 "target.http.url",

@@ -1,21 +1,24 @@
 //! A target, checked.
 
+mod aws;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD as BASE64;
 use stator_admin::Violation;
 use stator_admin::api::trigger::{
-    BodyFormat, HttpSpec, KafkaSpec, KinesisSpec, LambdaSpec, Sasl, TargetSpec,
+    BodyFormat, Compression, FilesSpec, HttpSpec, KafkaSpec, Sasl, TargetSpec,
 };
 use stator_model::object_store::Hidden;
 use stator_model::trigger::Secrets;
 use url::Url;
 
-use crate::{address, within, wrong};
+pub use self::aws::{Aws, AwsKey};
+use crate::{address, webhook, within, wrong};
 
 const TIMEOUT_SECONDS: u32 = 30;
+const FOLDER_CHARS: usize = 256;
+const KINDS: &str = "http, lambda, kafka, kinesis, sqs, sns, eventBridge and objectStore";
 
 /// What gets the calls of a trigger.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,6 +44,14 @@ pub enum Protocol {
     Kafka(Kafka),
     /// By PutRecords.
     Kinesis(Aws),
+    /// By SendMessageBatch.
+    Sqs(Aws),
+    /// By PublishBatch.
+    Sns(Aws),
+    /// By PutEvents.
+    EventBridge(Aws),
+    /// By a new object.
+    Files(Files),
 }
 
 /// An HTTP service.
@@ -56,34 +67,17 @@ pub struct Http {
     pub authorization: Hidden<Option<String>>,
 }
 
-/// A function, or a stream.
+/// A folder in an object store.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Aws {
-    /// Its name or ARN.
-    pub resource: String,
-    /// The server.
-    pub endpoint: Url,
-    /// Whether that is not the one of AWS.
-    pub is_custom: bool,
-    /// What calls are signed for.
-    pub region: String,
-    /// Without one, the identity of the node signs calls to AWS, and other calls are not signed.
-    pub key: Hidden<Option<AwsKey>>,
-}
-
-/// An access key.
-#[derive(Clone, PartialEq, Eq)]
-pub struct AwsKey {
-    /// Its id.
-    pub id: String,
-    /// Its secret.
-    pub secret: String,
-    /// The token of a temporary one.
-    pub token: Option<String>,
+pub struct Files {
+    /// The name of the store.
+    pub store: String,
+    /// `None`: the name of the trigger.
+    pub folder: Option<String>,
 }
 
 /// A topic.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Kafka {
     /// `HOST:PORT` of some brokers.
     pub brokers: Vec<String>,
@@ -93,6 +87,12 @@ pub struct Kafka {
     pub has_tls: bool,
     /// The mechanism, the user and the password.
     pub login: Hidden<Option<(Sasl, String, String)>>,
+    /// The certificates of the client, and its key, in PEM.
+    pub identity: Hidden<Option<(String, String)>>,
+    /// How messages are compressed.
+    pub compression: Option<Compression>,
+    /// Whether a REMOVE is a message without a value.
+    pub has_tombstones: bool,
 }
 
 /// The Secret of a target, if it names one.
@@ -134,13 +134,27 @@ impl Target {
                 .ok_or_else(|| wrong("secretName", format!("there is no Secret {name:?}")))
         };
         let secret = Secret(spec.secret_name.as_ref().map(find).transpose()?);
-        let protocol = match (&spec.http, &spec.lambda, &spec.kafka, &spec.kinesis) {
-            (Some(it), None, None, None) => Protocol::Http(http(it, secret)?),
-            (None, Some(it), None, None) => Protocol::Lambda(lambda(it, secret, region)?),
-            (None, None, Some(it), None) => Protocol::Kafka(kafka(it, secret)?),
-            (None, None, None, Some(it)) => Protocol::Kinesis(kinesis(it, secret)?),
-            _ => return Err(wrong("", "must have one of http, lambda, kafka and kinesis")),
+        let endpoint = spec.aws_endpoint().flatten();
+        let by_arn = |service: aws::Service, arn: &str| service.target(arn, endpoint, secret);
+        let given = [
+            spec.http.as_ref().map(|it| http(it, secret).map(Protocol::Http)),
+            spec.lambda.as_ref().map(|it| aws::lambda(it, secret, region).map(Protocol::Lambda)),
+            spec.kafka.as_ref().map(|it| kafka(it, secret).map(Protocol::Kafka)),
+            spec.kinesis
+                .as_ref()
+                .map(|it| by_arn(aws::KINESIS, &it.stream_arn).map(Protocol::Kinesis)),
+            spec.sqs.as_ref().map(|it| by_arn(aws::SQS, &it.arn).map(Protocol::Sqs)),
+            spec.sns.as_ref().map(|it| by_arn(aws::SNS, &it.arn).map(Protocol::Sns)),
+            spec.event_bridge
+                .as_ref()
+                .map(|it| by_arn(aws::EVENT_BRIDGE, &it.arn).map(Protocol::EventBridge)),
+            spec.object_store.as_ref().map(|it| files(it, spec).map(Protocol::Files)),
+        ];
+        let mut given = given.into_iter().flatten();
+        let (Some(protocol), None) = (given.next(), given.next()) else {
+            return Err(wrong("", format!("must have one of {KINDS}")));
         };
+        let protocol = protocol?;
         if let Some(pem) = &spec.ca_certificate {
             if !pem.contains("-----BEGIN CERTIFICATE-----") || pem.contains("PRIVATE KEY") {
                 return Err(wrong("caCertificate", "must have certificates in PEM, and no key"));
@@ -163,23 +177,55 @@ impl Target {
     pub fn address(&self) -> String {
         match &self.protocol {
             Protocol::Http(http) => http.url.origin().ascii_serialization(),
-            Protocol::Lambda(aws) | Protocol::Kinesis(aws) if aws.is_custom => {
-                format!("{} at {}", aws.resource, aws.endpoint.origin().ascii_serialization())
-            }
-            Protocol::Lambda(aws) | Protocol::Kinesis(aws) => aws.resource.clone(),
+            Protocol::Lambda(aws)
+            | Protocol::Kinesis(aws)
+            | Protocol::Sqs(aws)
+            | Protocol::Sns(aws)
+            | Protocol::EventBridge(aws) => match aws.is_custom {
+                true => {
+                    format!("{} at {}", aws.resource, aws.endpoint.origin().ascii_serialization())
+                }
+                false => aws.resource.clone(),
+            },
             Protocol::Kafka(kafka) => format!("{} at {}", kafka.topic, kafka.brokers.join(",")),
+            Protocol::Files(files) => format!("the object store {:?}", files.store),
         }
     }
 
-    /// Whether the records of one item keep their order within a call.
-    pub(crate) const fn keeps_order(&self) -> bool {
-        !matches!(self.protocol, Protocol::Kinesis(_))
+    /// What one call may have.
+    pub(crate) fn limits(&self) -> Limits {
+        let any = Limits { records: usize::MAX, bytes: usize::MAX, one_of_each_item: false };
+        match &self.protocol {
+            Protocol::Http(http) if http.format == BodyFormat::CloudEvents => {
+                Limits { records: 1, ..any }
+            }
+            Protocol::Http(_) | Protocol::Lambda(_) | Protocol::Kafka(_) | Protocol::Files(_) => {
+                any
+            }
+            Protocol::Kinesis(_) => Limits { records: 500, one_of_each_item: true, ..any },
+            Protocol::Sqs(aws) => {
+                Limits { records: 10, bytes: 1 << 20, one_of_each_item: aws.is_fifo() }
+            }
+            Protocol::Sns(aws) => {
+                Limits { records: 10, bytes: 256 << 10, one_of_each_item: aws.is_fifo() }
+            }
+            // Below 1 MB, with the other fields of the events.
+            Protocol::EventBridge(_) => Limits { records: 10, bytes: 990_000, ..any },
+        }
     }
 
-    /// Whether each record is a message of its own, which may be stored although one before it is not.
-    pub const fn is_log(&self) -> bool {
-        matches!(self.protocol, Protocol::Kafka(_) | Protocol::Kinesis(_))
+    /// Whether a call is a request, which a handler answers.
+    pub(crate) const fn has_handler(&self) -> bool {
+        matches!(self.protocol, Protocol::Http(_) | Protocol::Lambda(_))
     }
+}
+
+/// What a target takes in one call.
+pub(crate) struct Limits {
+    pub(crate) records: usize,
+    pub(crate) bytes: usize,
+    /// It keeps an order between calls, but may take a record although it refuses an earlier one of the same call.
+    pub(crate) one_of_each_item: bool,
 }
 
 impl Protocol {
@@ -187,8 +233,12 @@ impl Protocol {
         match self {
             Self::Http(Http { url, .. })
             | Self::Lambda(Aws { endpoint: url, .. })
-            | Self::Kinesis(Aws { endpoint: url, .. }) => url.scheme() == "https",
+            | Self::Kinesis(Aws { endpoint: url, .. })
+            | Self::Sqs(Aws { endpoint: url, .. })
+            | Self::Sns(Aws { endpoint: url, .. })
+            | Self::EventBridge(Aws { endpoint: url, .. }) => url.scheme() == "https",
             Self::Kafka(kafka) => kafka.has_tls,
+            Self::Files(_) => false,
         }
     }
 }
@@ -201,15 +251,8 @@ fn http(spec: &HttpSpec, secret: Secret<'_>) -> Result<Http, Violation> {
             "must name a Secret with the key WEBHOOK_SECRET or AUTHORIZATION",
         ));
     }
-    let key = |text: &str| {
-        BASE64.decode(text.strip_prefix("whsec_")?).ok().filter(|it| (24..=64).contains(&it.len()))
-    };
-    let all = |keys: String| {
-        keys.split_whitespace().map(key).collect::<Option<Vec<_>>>().filter(|it| !it.is_empty())
-    };
-    let keys = keys.map_or(Some(Vec::new()), all).ok_or_else(|| {
-        wrong("secretName", "WEBHOOK_SECRET must be whsec_ and 24 to 64 bytes in base64, or several such with spaces between")
-    })?;
+    let keys = keys.map_or(Some(Vec::new()), |secret| webhook::keys(&secret));
+    let keys = keys.ok_or_else(|| wrong("secretName", webhook::SECRET_FORM))?;
     Ok(Http {
         url: address::url(&spec.url).map_err(|why| wrong("http.url", why))?,
         format: spec.format.unwrap_or_default(),
@@ -218,68 +261,25 @@ fn http(spec: &HttpSpec, secret: Secret<'_>) -> Result<Http, Violation> {
     })
 }
 
-fn lambda(spec: &LambdaSpec, secret: Secret<'_>, own_region: &str) -> Result<Aws, Violation> {
-    let name = &spec.function_name;
-    let arn = arn(name, "lambda", "function:");
-    if !is_plain(name, "-_.:$") || arn.is_none() && spec.endpoint.is_none() {
-        let example = "arn:aws:lambda:eu-west-1:123456789012:function:NAME";
-        return Err(wrong(
-            "lambda.functionName",
-            format!("must be an ARN such as {example}, or a name if there is an endpoint"),
-        ));
-    }
-    aws(("lambda", name), arn.unwrap_or(("aws", own_region)), spec.endpoint.as_deref(), secret)
-}
-
-fn kinesis(spec: &KinesisSpec, secret: Secret<'_>) -> Result<Aws, Violation> {
-    let name = &spec.stream_arn;
-    let arn = arn(name, "kinesis", "stream/").filter(|_| is_plain(name, "-_.:/"));
-    let problem = "must be an ARN such as arn:aws:kinesis:eu-west-1:123456789012:stream/NAME";
-    aws(
-        ("kinesis", name),
-        arn.ok_or_else(|| wrong("kinesis.streamARN", problem))?,
-        spec.endpoint.as_deref(),
-        secret,
-    )
-}
-
-/// The partition and the region in an ARN.
-fn arn<'a>(text: &'a str, service: &str, prefix: &str) -> Option<(&'a str, &'a str)> {
-    let parts: Vec<&str> = text.splitn(6, ':').collect();
-    let ["arn", partition, named, region, _account, resource] = parts.as_slice() else {
-        return None;
-    };
-    let has_name = resource.strip_prefix(prefix).is_some_and(|name| !name.is_empty());
-    (*named == service && has_name && is_plain(region, "-")).then_some((partition, region))
-}
-
 fn is_plain(text: &str, others: &str) -> bool {
     !text.is_empty() && text.chars().all(|it| it.is_ascii_alphanumeric() || others.contains(it))
 }
 
-fn aws(
-    (service, resource): (&str, &str),
-    (partition, region): (&str, &str),
-    endpoint: Option<&str>,
-    secret: Secret<'_>,
-) -> Result<Aws, Violation> {
-    let own = format!(
-        "https://{service}.{region}.amazonaws.com{}",
-        if partition == "aws-cn" { ".cn" } else { "" }
-    );
-    let key = |_| {
-        secret.header("AWS_ACCESS_KEY_ID")?;
-        let (id, token) = (secret.need("AWS_ACCESS_KEY_ID")?, secret.header("AWS_SESSION_TOKEN")?);
-        Ok(AwsKey { id, secret: secret.need("AWS_SECRET_ACCESS_KEY")?, token })
-    };
-    Ok(Aws {
-        resource: resource.to_owned(),
-        endpoint: address::url(endpoint.unwrap_or(&own))
-            .map_err(|why| wrong(&format!("{service}.endpoint"), why))?,
-        is_custom: endpoint.is_some(),
-        region: region.to_owned(),
-        key: Hidden(secret.0.map(key).transpose()?),
-    })
+fn files(spec: &FilesSpec, target: &TargetSpec) -> Result<Files, Violation> {
+    if target.secret_name.is_some() {
+        return Err(wrong("secretName", "has no effect: an object store has its own credentials"));
+    }
+    let is_part = |part: &str| is_plain(part, "-_.=") && !part.starts_with('.');
+    if spec.folder.as_ref().is_some_and(|it| it.len() > FOLDER_CHARS || !it.split('/').all(is_part))
+    {
+        let problem =
+            "must be names of a-z, A-Z, 0-9, '_', '.', '=' and '-', with '/' between them";
+        return Err(wrong(
+            "objectStore.folder",
+            format!("{problem}, {FOLDER_CHARS} characters at most"),
+        ));
+    }
+    Ok(Files { store: spec.name.clone(), folder: spec.folder.clone() })
 }
 
 fn kafka(spec: &KafkaSpec, secret: Secret<'_>) -> Result<Kafka, Violation> {
@@ -292,9 +292,19 @@ fn kafka(spec: &KafkaSpec, secret: Secret<'_>) -> Result<Kafka, Violation> {
     if !is_plain(&spec.topic, "-_.") || spec.topic.len() > 249 {
         return Err(wrong("kafka.topic", "must have 1 to 249 of a-z, A-Z, 0-9, '_', '.' and '-'"));
     }
+    let has_tls = spec.tls == Some(true);
+    let identity = match secret.get("tls.crt") {
+        // A Secret may have a certificate for other clients.
+        Some(_) if !has_tls && spec.sasl.is_some() => None,
+        Some(_) if !has_tls => {
+            return Err(wrong("kafka.tls", "must be true for the certificate of the Secret"));
+        }
+        Some(certificates) => Some((certificates, secret.need("tls.key")?)),
+        None => None,
+    };
     let login = match spec.sasl {
         Some(sasl) => Some((sasl, secret.need("username")?, secret.need("password")?)),
-        None if secret.0.is_some() => {
+        None if secret.0.is_some() && (identity.is_none() || secret.get("password").is_some()) => {
             return Err(wrong("kafka.sasl", "must say how to log in with the Secret"));
         }
         None => None,
@@ -302,7 +312,10 @@ fn kafka(spec: &KafkaSpec, secret: Secret<'_>) -> Result<Kafka, Violation> {
     Ok(Kafka {
         brokers: spec.brokers.clone(),
         topic: spec.topic.clone(),
-        has_tls: spec.tls == Some(true),
+        has_tls,
         login: Hidden(login),
+        identity: Hidden(identity),
+        compression: spec.compression,
+        has_tombstones: spec.tombstones == Some(true),
     })
 }

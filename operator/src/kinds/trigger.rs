@@ -1,6 +1,6 @@
-//! `Trigger`: sends the changes of a table to a service, a function, Kafka or Kinesis.
+//! `Trigger`: sends the changes of a table to a service, a function, a queue, a topic or an object store.
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ use super::crd::{Column, Rule};
     group = "stator.dev",
     version = "v1alpha1",
     kind = "Trigger",
-    doc = "Sends the changes of a table to an HTTP service, a function of Lambda, Kafka or Kinesis.",
+    doc = "Sends the changes of a table to an HTTP service, a function of Lambda, Kafka, Kinesis, SQS, SNS, EventBridge or an object store.",
     namespaced,
     status = "TriggerStatus",
     shortname = "strg",
@@ -50,6 +50,33 @@ pub struct TriggerStatus {
     /// Records that were deleted before it had read them, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lost_records: Option<i64>,
+    /// Records that it has given up, and that no destination for failures has, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub discarded_records: Option<i64>,
+    /// Those that it has handed to its destination for failures.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub diverted_records: Option<i64>,
+    /// What went wrong last, also if it works again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_failure: Option<LastFailure>,
+    /// Items that its initial load has passed, while that runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub loaded_items: Option<i64>,
+}
+
+/// What went wrong last.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct LastFailure {
+    /// When.
+    pub time: Time,
+    /// In which partition.
+    pub partition: String,
+    /// The first record that it was about.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sequence_number: Option<String>,
+    /// What.
+    pub message: String,
 }
 
 /// What the deletion of an object destroys.
@@ -62,6 +89,8 @@ pub(super) const COLUMNS: &[Column] = &[
     Column::READY,
     Column::new("State", "string", ".status.state"),
     Column::new("Lag", "integer", ".status.lagSeconds"),
+    Column::new("Discarded", "integer", ".status.discardedRecords"),
+    Column::new("Diverted", "integer", ".status.divertedRecords").wide(),
     Column::new("Last error", "string", ".status.lastError"),
     Column::AGE,
     Column::REASON.wide(),
@@ -78,8 +107,9 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         field: ".spec.target",
         rule: "[has(self.spec.target.http), has(self.spec.target.lambda), has(self.spec.target.kafka), \
-               has(self.spec.target.kinesis)].exists_one(it, it)",
-        message: "a target has one of http, lambda, kafka and kinesis",
+               has(self.spec.target.kinesis), has(self.spec.target.sqs), has(self.spec.target.sns), \
+               has(self.spec.target.eventBridge), has(self.spec.target.objectStore)].exists_one(it, it)",
+        message: "a target has one of http, lambda, kafka, kinesis, sqs, sns, eventBridge and objectStore",
     },
     Rule {
         field: ".spec.tumblingWindowInSeconds",

@@ -12,18 +12,10 @@ use crate::kinds::Trigger;
 pub(crate) fn trigger_egress(trigger: &Trigger) -> Object {
     let mut rules = Vec::new();
     for target in trigger.spec.settings.targets() {
-        let endpoint = target
-            .lambda
-            .as_ref()
-            .map(|it| &it.endpoint)
-            .or(target.kinesis.as_ref().map(|it| &it.endpoint));
-        let urls = target
-            .http
-            .iter()
-            .map(|it| Some(it.url.as_str()))
-            .chain(endpoint.map(Option::as_deref));
+        let endpoint = target.aws_endpoint();
+        let urls = target.http.iter().map(|it| Some(it.url.as_str())).chain(endpoint);
         rules.extend(urls.flat_map(|url| egress_rules::to_url(url, trigger.namespace())));
-        if endpoint == Some(&None) && target.secret_name.is_none() {
+        if endpoint == Some(None) && target.secret_name.is_none() {
             rules.extend(egress_rules::to_identity());
         }
         let brokers =

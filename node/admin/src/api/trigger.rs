@@ -1,11 +1,16 @@
 //! Triggers as their owners declare them, and as they are. Settings have the names and the defaults of Lambda's event source mappings.
 
+mod status;
+
 use std::collections::BTreeMap;
 
 #[cfg(feature = "schema")]
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use self::status::{
+    FailedBatch, FailedBatches, LastFailure, LoadProgress, Resend, Trigger, TriggerState, Triggers,
+};
 use super::SecretKey;
 
 /// The feature level from which a cluster has triggers.
@@ -18,21 +23,28 @@ pub const RELEASED_TRIGGERS_LEVEL: u32 = 15;
 #[cfg_attr(feature = "schema", derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct TriggerSpec {
-    /// The name of the table, as clients know it. The table needs a stream, whose view says which images the records have.
+    /// The name of the table, as clients know it. The trigger waits for the table and its stream, whose view says which images the records have.
     #[cfg_attr(feature = "schema", schemars(length(min = 3, max = 255)))]
     pub table_name: String,
     /// Where a new trigger begins. A later change has no effect: see `replayFrom`.
     pub starting_position: StartingPosition,
+    /// If true, the items that exist are sent first, each as an INSERT. Set it to false and to true again for another load.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub initial_load: Option<bool>,
     /// What gets the records.
     pub target: TargetSpec,
     /// If false, the trigger is paused and keeps its position. Records wait for 24 hours.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub enabled: Option<bool>,
-    /// Records in a call, at most; 100 if absent. A call has 6 MB at most.
+    /// Records in a call, at most; 100 if absent, and any number for an object store.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(range(min = 1, max = 10_000)))]
     pub batch_size: Option<i64>,
-    /// How long records wait for a batch to fill; 0 if absent.
+    /// Bytes of the records in a call or a file, at most; 5 MiB if absent. Only an object store takes more. A larger record goes alone.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "schema", schemars(range(min = 1_024, max = 16_777_216)))]
+    pub batch_bytes: Option<i64>,
+    /// How long records wait for a batch to fill; 0 if absent, and 300 for an object store. They wait for half their maximum age at most.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(range(min = 0, max = 300)))]
     pub maximum_batching_window_in_seconds: Option<i64>,
@@ -68,6 +80,9 @@ pub struct TriggerSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(length(max = 40)))]
     pub replay_from: Option<String>,
+    /// If true, a replay drops the records from before its time that still wait. Otherwise such a replay is refused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replay_skips_waiting: Option<bool>,
 }
 
 /// Where a new trigger begins.
@@ -128,12 +143,12 @@ pub struct OnFailure {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(length(max = 253)))]
     pub object_store: Option<String>,
-    /// Another target.
+    /// Another target, but no `eventBridge` or `objectStore`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub target: Option<TargetSpec>,
 }
 
-/// What gets records: one of `http`, `lambda`, `kafka` and `kinesis`.
+/// What gets records: one of `http`, `lambda`, `kafka`, `kinesis`, `sqs`, `sns`, `eventBridge` and `objectStore`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -150,8 +165,20 @@ pub struct TargetSpec {
     /// A stream of Kinesis.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kinesis: Option<KinesisSpec>,
-    /// A Secret of the same namespace. For `http`: `WEBHOOK_SECRET`, `AUTHORIZATION` or both. For `lambda` and `kinesis`:
-    /// `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and perhaps `AWS_SESSION_TOKEN`. For `kafka`: `username` and `password`.
+    /// A queue of SQS, standard or FIFO.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sqs: Option<SqsSpec>,
+    /// A topic of SNS, standard or FIFO.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sns: Option<SnsSpec>,
+    /// A bus of EventBridge.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub event_bridge: Option<EventBridgeSpec>,
+    /// Files in an object store.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub object_store: Option<FilesSpec>,
+    /// A Secret of the same namespace. For `http`: `WEBHOOK_SECRET`, `AUTHORIZATION` or both. For services of AWS: `AWS_ACCESS_KEY_ID`,
+    /// `AWS_SECRET_ACCESS_KEY` and perhaps `AWS_SESSION_TOKEN`. For `kafka`: `username` and `password`, `tls.crt` and `tls.key`, or all four.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(length(max = 253)))]
     pub secret_name: Option<String>,
@@ -226,6 +253,27 @@ pub struct KafkaSpec {
     /// How to log in with the Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sasl: Option<Sasl>,
+    /// How messages are compressed; not at all if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub compression: Option<Compression>,
+    /// If true, a REMOVE is a message without a value, so that a compacted topic forgets the item.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tombstones: Option<bool>,
+}
+
+/// A codec of Kafka.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(JsonSchema))]
+#[serde(rename_all = "lowercase")]
+pub enum Compression {
+    /// gzip.
+    Gzip,
+    /// Snappy.
+    Snappy,
+    /// LZ4.
+    Lz4,
+    /// Zstandard.
+    Zstd,
 }
 
 /// A mechanism of SASL.
@@ -258,6 +306,79 @@ pub struct KinesisSpec {
     pub endpoint: Option<String>,
 }
 
+/// A queue of SQS. Each record is a message.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct SqsSpec {
+    /// Its ARN. If it ends in `.fifo`, each item is a message group.
+    #[serde(rename = "queueARN")]
+    #[cfg_attr(feature = "schema", schemars(length(max = 1024)))]
+    pub arn: String,
+    /// The URL of the server; that of AWS if absent. Without a Secret, calls to it are not signed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "schema", schemars(length(max = 512)))]
+    pub endpoint: Option<String>,
+}
+
+/// A topic of SNS. Each record is a message.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct SnsSpec {
+    /// Its ARN. If it ends in `.fifo`, each item is a message group.
+    #[serde(rename = "topicARN")]
+    #[cfg_attr(feature = "schema", schemars(length(max = 1024)))]
+    pub arn: String,
+    /// The URL of the server; that of AWS if absent. Without a Secret, calls to it are not signed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "schema", schemars(length(max = 512)))]
+    pub endpoint: Option<String>,
+}
+
+/// A bus of EventBridge. Each record is the `detail` of an event from the source `dev.stator`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct EventBridgeSpec {
+    /// Its ARN.
+    #[serde(rename = "eventBusARN")]
+    #[cfg_attr(feature = "schema", schemars(length(max = 1024)))]
+    pub arn: String,
+    /// The URL of the server; that of AWS if absent. Without a Secret, calls to it are not signed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "schema", schemars(length(max = 512)))]
+    pub endpoint: Option<String>,
+}
+
+/// Gzipped JSON lines in `changes/FOLDER/YYYY/MM/DD/HH/`, a file for each batch.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct FilesSpec {
+    /// The name of the object store.
+    #[cfg_attr(feature = "schema", schemars(length(max = 253)))]
+    pub name: String,
+    /// FOLDER; the name of the trigger if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "schema", schemars(length(max = 256)))]
+    pub folder: Option<String>,
+}
+
+impl TargetSpec {
+    /// The endpoint, if it is a service of AWS. That is `None` for AWS itself.
+    pub fn aws_endpoint(&self) -> Option<Option<&str>> {
+        let all = [
+            self.lambda.as_ref().map(|it| &it.endpoint),
+            self.kinesis.as_ref().map(|it| &it.endpoint),
+            self.sqs.as_ref().map(|it| &it.endpoint),
+            self.sns.as_ref().map(|it| &it.endpoint),
+            self.event_bridge.as_ref().map(|it| &it.endpoint),
+        ];
+        all.into_iter().flatten().next().map(Option::as_deref)
+    }
+}
+
 impl TriggerSpec {
     /// Its target, and that for failures.
     pub fn targets(&self) -> impl Iterator<Item = &TargetSpec> {
@@ -284,6 +405,9 @@ pub struct DeclareTrigger {
     /// The object of Kubernetes that owns it, `namespace/name`. Then no other caller can change its settings.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object: Option<String>,
+    /// Whether it is from a file of `dev --manifests`, which deletes it when no file has it any more.
+    #[serde(rename = "fromManifests", default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_from_manifests: bool,
 }
 
 /// A change of a trigger that exists.
@@ -293,70 +417,11 @@ pub struct DeclareTrigger {
 pub enum TriggerChange {
     /// Resume it (`true`), or pause it.
     Enabled(bool),
-    /// Begin again with the records from this time on, such as `2027-01-01T09:30:00Z`.
+    /// Begin again with the records from this time on, such as `2027-01-01T09:30:00Z`. It is refused while older records wait.
     ReplayFrom(String),
+    /// The same, and drop the older records that wait.
+    SkipTo(String),
     /// Its object is deleted: pause it, and keep its position for the next object of its name. It gives way to a trigger that needs its
     /// name or its place. Needs feature level 15.
     Release,
-}
-
-/// All triggers, in order of their names. A destination in Kinesis that a client has enabled is named `kinesis:TABLE`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(JsonSchema))]
-pub struct Triggers {
-    /// The triggers.
-    pub triggers: Vec<Trigger>,
-}
-
-/// A trigger as it is, without its secrets.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(JsonSchema))]
-#[serde(rename_all = "camelCase")]
-pub struct Trigger {
-    /// Its name.
-    pub name: String,
-    /// Its settings.
-    pub spec: TriggerSpec,
-    /// The object of Kubernetes that owns it.
-    pub object: Option<String>,
-    /// When it was released, in milliseconds since 1970.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub released: Option<u64>,
-    /// What it does.
-    pub state: TriggerState,
-    /// The age of the oldest record that waits.
-    pub lag_millis: u64,
-    /// Why it fails.
-    pub last_error: Option<String>,
-    /// Records that were deleted from the change log before it had read them, since it began.
-    pub lost_records: u64,
-}
-
-/// What a trigger does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(JsonSchema))]
-pub enum TriggerState {
-    /// Not all partitions of its table work for it yet.
-    Enabling,
-    /// It delivers.
-    Enabled,
-    /// It is paused.
-    Disabled,
-    /// Its last call has failed, or it cannot work.
-    Failing,
-}
-
-/// How far the node that is asked has come with sending failed batches again.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(JsonSchema))]
-#[serde(rename_all = "camelCase")]
-pub struct Resend {
-    /// Whether it goes on.
-    pub is_running: bool,
-    /// Batches that the target has taken. They are deleted from the object store.
-    pub sent: u64,
-    /// Those that there were.
-    pub total: u64,
-    /// Why it has stopped before the end.
-    pub problem: Option<String>,
 }

@@ -70,6 +70,7 @@ impl Catalog {
         to.detach_if_alone(id);
         let mut updated = with_stream(table, to.is_global(), now)?;
         self.label_apart(&mut updated);
+        self.make_ids_unique(&mut updated);
         if from.is_none_or(|from| !from.evaluates_like(&to)) {
             updated.version = table.version.next();
         }

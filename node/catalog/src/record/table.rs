@@ -85,6 +85,9 @@ struct Table {
     /// From [`FeatureLevel::TRIGGERS`] on.
     #[prost(message, optional, tag = "22")]
     triggers: Option<triggers::All>,
+    /// From [`FeatureLevel::UNIQUE_IDS`] on.
+    #[prost(uint64, optional, tag = "23")]
+    unique_ids: Option<u64>,
 }
 
 #[derive(Clone, Copy, PartialEq, prost::Message)]
@@ -141,6 +144,7 @@ fn message(table: &TableDescription) -> Table {
         replication: table.replication.as_deref().map(Into::into),
         remains: table.remains.map(|_| Deleted { at: table.deleted().map(|at| at.0) }),
         triggers: triggers::message(&table.triggers),
+        unique_ids: table.unique_ids.map(DescriptionVersion::get),
         owner: match &table.owner {
             TableOwner::Api => None,
             TableOwner::Object(object) => Some(parts::Owner { object: Some(object.clone()) }),
@@ -201,6 +205,7 @@ fn table(id: TableId, message: Table) -> Result<TableDescription, Error> {
         replication: replication.transpose()?.map(Arc::new),
         remains: message.remains.map(remains),
         triggers: message.triggers.unwrap_or_default().triggers().ok_or(invalid("triggers"))?,
+        unique_ids: message.unique_ids.map(DescriptionVersion::new),
         billing: parts::billing(message.provisioned),
         owner: match message.owner {
             None => TableOwner::Api,

@@ -53,37 +53,42 @@ export const tasksPage = page("Tasks", async () => {
   ];
 });
 
+/**
+ * @typedef {{http?: {url: string}, lambda?: {functionName: string}, kafka?: {topic: string}, kinesis?: {streamARN: string},
+ *   sqs?: {queueARN: string}, sns?: {topicARN: string}, eventBridge?: {eventBusARN: string}, objectStore?: {name: string}}} Target
+ */
+
+/** @param {Target} target */
+function targetName({ http, lambda, kafka, kinesis, sqs, sns, eventBridge, objectStore }) {
+  // The rest of a URL may be a secret.
+  if (http) return new URL(http.url).origin;
+  if (lambda) return `Lambda ${lambda.functionName}`;
+  if (kafka) return `Kafka ${kafka.topic}`;
+  if (objectStore) return `Object store ${objectStore.name}`;
+  return kinesis?.streamARN ?? sqs?.queueARN ?? sns?.topicARN ?? eventBridge?.eventBusARN;
+}
+
 export const triggersPage = page("Triggers", async () => {
   /**
-   * @typedef {{http?: {url: string}, lambda?: {functionName: string}, kafka?: {topic: string}, kinesis?: {streamArn: string}}}
-   *   Target
-   */
-  /**
    * @type {{triggers: {name: string, spec: {tableName: string, target: Target}, state: string, lagMillis: number, lostRecords:
-   *   number, lastError?: string}[]}}
+   *   number, discardedRecords?: number, divertedRecords?: number, lastError?: string, waiting?: string}[]}}
    */
   const { triggers } = await get("v1/triggers");
   if (!triggers.length)
-    return empty("No triggers", "Apply a Trigger to send the changes of a table to an HTTP service, Lambda, Kafka or Kinesis.");
-  // The rest of a URL may be a secret.
-  const target = (/** @type {Target} */ { http, lambda, kafka, kinesis }) =>
-    http
-      ? new URL(http.url).origin
-      : lambda
-        ? `Lambda ${lambda.functionName}`
-        : kafka
-          ? `Kafka ${kafka.topic}`
-          : kinesis?.streamArn;
+    return empty("No triggers", "Apply a Trigger to send the changes of a table to a service, a queue, a topic or an object store.");
   const rows = triggers.map(({ spec, ...it }) => [
     it.name,
     link(spec.tableName, "tables", spec.tableName),
-    target(spec.target),
+    targetName(spec.target),
     badge(it.state),
     duration(it.lagMillis),
     count(it.lostRecords),
-    it.lastError ?? "–",
+    count(it.discardedRecords ?? 0),
+    count(it.divertedRecords ?? 0),
+    it.lastError ?? (it.waiting ? `It waits ${it.waiting}` : "–"),
   ]);
-  return grid("Triggers", ["Name", "Table", "Target", "State", "Lag", "Lost records", "Last error"], rows, [4, 5]);
+  const head = ["Name", "Table", "Target", "State", "Lag", "Lost records", "Discarded", "Diverted", "Last error"];
+  return grid("Triggers", head, rows, [4, 5, 6, 7]);
 });
 
 /** @param {string} table */

@@ -4,18 +4,20 @@ use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stator_admin::api::trigger::{DeclareTrigger, StartingPosition, TriggerChange, TriggerSpec};
+use stator_admin::api::trigger::{
+    DeclareTrigger, KafkaSpec, StartingPosition, TargetSpec, TriggerChange, TriggerSpec,
+};
 use stator_admin::api::{Failure, Reason};
-use stator_catalog::{Catalog, Command, TriggerCommand};
+use stator_catalog::{Catalog, Command, FeatureLevel, TriggerCommand};
 use stator_model::object_store::Hidden;
-use stator_model::trigger::{Start, TRIGGERS, Trigger};
+use stator_model::trigger::{Load, Secrets, Start, TRIGGERS, Trigger};
 use stator_model::{DescriptionVersion, Timestamp};
 use stator_trigger::{Settings, parse_time};
 
-use super::{Answer, decide, decided, not_leader};
+use super::{Answer, decide, decided, not_leader, refused};
 use crate::Environment;
 use crate::base::catalog::leads_catalog;
-use crate::triggers::not_found;
+use crate::triggers::{not_found, oldest_waiting};
 
 /// As those of objects in Kubernetes.
 const NAME_CHARS: usize = 253;
@@ -28,6 +30,8 @@ pub enum TriggerOrder {
     Declare(String, Box<DeclareTrigger>),
     /// It is to be paused, resumed, replayed or released.
     Change(String, TriggerChange),
+    /// It is to drop all records that wait, and go on with the next write.
+    SkipAll(String),
     /// It is to be gone.
     Delete(String),
 }
@@ -40,6 +44,7 @@ impl fmt::Display for TriggerOrder {
                 write!(f, "trigger {name:?} is to follow the table {:?}", it.spec.table_name)
             }
             Self::Change(name, change) => write!(f, "trigger {name:?}: {change:?}"),
+            Self::SkipAll(name) => write!(f, "trigger {name:?} is to skip all that waits"),
             Self::Delete(name) => write!(f, "trigger {name:?} is to be deleted"),
         }
     }
@@ -64,20 +69,54 @@ pub(super) async fn carry_out(
     let planned = here.view(|view| match order {
         TriggerOrder::Declare(name, declared) => declare(here, &view.catalog, name, declared),
         TriggerOrder::Change(name, asked) => change(here, &view.catalog, name, asked),
+        TriggerOrder::SkipAll(name) => skip_all(&view.catalog, name),
         TriggerOrder::Delete(name) => Ok(Some(TriggerCommand::Delete(name.clone()))),
     });
-    match planned {
-        Ok(Some(command)) => decide(here, Command::Trigger(command), |_| false, deadline).await,
-        Ok(None) => decided(here),
+    let command = match planned {
+        Ok(Some(command)) => command,
+        Ok(None) => return decided(here),
+        Err(failure) => return Answer::Refused(failure),
+    };
+    match check_skips_nothing(here, order, &command).await {
+        Ok(()) => decide(here, Command::Trigger(command), |_| false, deadline).await,
         Err(failure) => Answer::Refused(failure),
+    }
+}
+
+/// Refuses a replay from a time before which records wait, unless the order consents.
+async fn check_skips_nothing(
+    here: &impl Environment,
+    order: &TriggerOrder,
+    command: &TriggerCommand,
+) -> Result<(), Failure> {
+    let TriggerCommand::Put { trigger, from: Some(_), replays: true, .. } = command else {
+        return Ok(());
+    };
+    let consent = match order {
+        TriggerOrder::Declare(_, it) if it.spec.replay_skips_waiting != Some(true) => {
+            "set replaySkipsWaiting: true"
+        }
+        TriggerOrder::Change(_, TriggerChange::ReplayFrom(_)) => "add --skip-waiting",
+        TriggerOrder::Declare(..)
+        | TriggerOrder::Change(..)
+        | TriggerOrder::SkipAll(_)
+        | TriggerOrder::Delete(_) => return Ok(()),
+    };
+    match (oldest_waiting(here, &trigger.name).await?, trigger.start) {
+        (Some(oldest), Start::After(start)) if oldest <= start => {
+            let since = oldest.millis();
+            let advice = format!("replay from that time, or {consent} to drop them");
+            let why = format!("the replay would skip records that wait since {since}: {advice}");
+            Err(Failure::new(Reason::Conflict, why))
+        }
+        (_, _) => Ok(()),
     }
 }
 
 /// A released trigger that has the name of a new one on another table, or the last place on its table.
 fn in_the_way(catalog: &Catalog, name: &str, spec: &TriggerSpec) -> Option<String> {
     if let Some((table, known)) = catalog.trigger(name) {
-        return (known.released.is_some() && table.name != spec.table_name)
-            .then(|| name.to_owned());
+        return (known.released.is_some() && table != spec.table_name).then(|| name.to_owned());
     }
     let table =
         catalog.tables_with_triggers().find(|it| it.is_named() && it.name == spec.table_name);
@@ -117,6 +156,8 @@ fn declare(
         }
     }
     Settings::of(spec, &secrets, &here.service().region).map_err(bad)?;
+    let level = catalog.check_level(is_of_level_15(spec, &secrets), FeatureLevel::LASTING_TRIGGERS);
+    level.map_err(|refusal| refused(&refusal))?;
     known.filter(|_| declared.object.is_none()).map(check_not_owned).transpose()?;
     let replayed = known.map(spec_of).transpose()?.and_then(|it| it.replay_from);
     let replay = spec.replay_from.as_deref().filter(|time| Some(*time) != replayed.as_deref());
@@ -127,18 +168,43 @@ fn declare(
         (None, StartingPosition::Latest) => Start::Latest,
         (None, StartingPosition::TrimHorizon) => Start::After(Timestamp::ZERO),
     };
-    let (name, object, since) =
-        (name.to_owned(), declared.object.clone(), DescriptionVersion::FIRST);
     let trigger = Trigger {
-        name,
-        since,
         start,
-        spec: text(spec),
         secrets: Hidden(secrets),
-        object,
-        released: None,
+        object: declared.object.clone(),
+        replayed: known.and(replay).map(|_| here.wall()),
+        load: spec.initial_load.filter(|it| *it).map(|_| Load::Running(DescriptionVersion::FIRST)),
+        is_from_manifests: declared.is_from_manifests
+            && catalog.has_level(FeatureLevel::LASTING_TRIGGERS),
+        ..Trigger::new(name.to_owned(), text(spec))
     };
     Ok(put(&spec.table_name, trigger, known, replay.is_some()))
+}
+
+/// Whether a node of feature level 14 could not read the spec, or would not work by it.
+fn is_of_level_15(spec: &TriggerSpec, secrets: &Secrets) -> bool {
+    let is_new = |target: &TargetSpec| {
+        let has_certificate = |name| secrets.get(name).is_some_and(|it| it.contains_key("tls.crt"));
+        let is_new_kafka = |kafka: &KafkaSpec| {
+            kafka.compression.is_some()
+                || kafka.tombstones.is_some()
+                || kafka.sasl.is_none() && target.secret_name.as_ref().is_some_and(has_certificate)
+        };
+        target.kafka.as_ref().map_or_else(
+            || target.http.is_none() && target.lambda.is_none() && target.kinesis.is_none(),
+            is_new_kafka,
+        )
+    };
+    spec.initial_load.is_some()
+        || spec.batch_bytes.is_some()
+        || spec.replay_skips_waiting.is_some()
+        || spec.targets().any(is_new)
+}
+
+fn skip_all(catalog: &Catalog, name: &str) -> Result<Option<TriggerCommand>, Failure> {
+    let (table, known) = catalog.trigger(name).ok_or_else(|| not_found(name))?;
+    let trigger = Trigger { start: Start::Latest, replayed: None, ..Trigger::clone(known) };
+    Ok(put(table, trigger, Some(known), true))
 }
 
 fn change(
@@ -161,11 +227,13 @@ fn change(
             trigger.released = known.released.or_else(|| Some(here.wall()));
             trigger.object = None;
         }
-        TriggerChange::ReplayFrom(time) => {
-            trigger.start = start_at(here, time).map_err(|why| bad(format!("{time:?} {why}")))?
+        TriggerChange::ReplayFrom(time) | TriggerChange::SkipTo(time) => {
+            trigger.start = start_at(here, time).map_err(|why| bad(format!("{time:?} {why}")))?;
+            trigger.replayed = Some(here.wall());
+            return Ok(put(table, trigger, Some(known), true));
         }
     }
-    Ok(put(&table.name, trigger, Some(known), matches!(change, TriggerChange::ReplayFrom(_))))
+    Ok(put(table, trigger, Some(known), false))
 }
 
 /// `None` if nothing would change.
@@ -177,7 +245,7 @@ fn put(
 ) -> Option<TriggerCommand> {
     let is_same = known.is_some_and(|it| {
         (&it.spec, &it.secrets, &it.object) == (&trigger.spec, &trigger.secrets, &trigger.object)
-            && it.released == trigger.released
+            && (it.released, it.is_from_manifests) == (trigger.released, trigger.is_from_manifests)
     });
     let from = known.map(|it| (it.since, it.spec.clone()));
     (replays || !is_same).then(|| TriggerCommand::Put {

@@ -1,9 +1,10 @@
 //! Which tasks run on this node, how far they are, and why they fail.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use stator_model::UnixMillis;
+use stator_model::trigger::Trigger;
 
 use crate::{Environment, Observation, Task};
 
@@ -23,6 +24,8 @@ pub(crate) struct Status {
     /// When the oldest change was made that waits for it.
     pub(crate) behind_since: Option<UnixMillis>,
     pub(crate) failures: Failures,
+    /// The declared trigger that it works for, as it has read that.
+    pub(crate) trigger: Option<Arc<Trigger>>,
 }
 
 /// The failures since the last success.

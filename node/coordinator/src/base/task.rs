@@ -60,6 +60,10 @@ pub enum Task {
     Balance,
     /// Delivers the changes of a partition for the trigger that began with this version of the table.
     Trigger(PartitionId, DescriptionVersion),
+    /// Ends the initial loads of triggers, and takes triggers off deleted tables whose changes they have delivered.
+    FinishTriggers,
+    /// Has tables from before feature level 15 give their records ids that no other table has.
+    UniqueIds,
     /// Decides whether a step of the clocks is accepted.
     Clock,
     /// Compresses or expands the replicas here whose table has another class.
@@ -130,6 +134,8 @@ impl Task {
             | Self::Housekeeping
             | Self::Claims
             | Self::Clock
+            | Self::FinishTriggers
+            | Self::UniqueIds
             | Self::DataKeys
             | Self::Inventory
             | Self::MergePacks

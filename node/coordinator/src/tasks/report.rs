@@ -20,7 +20,7 @@ const PATIENCE: Duration = Duration::from_secs(1);
 pub fn of_node(shared: &Shared, catalog: &Catalog, now: UnixMillis) -> Vec<api::Task> {
     let running = shared.state::<Running>().lock().clone();
     let describe = |(task, status): (Task, Status)| {
-        let Status { done, total, mut behind_since, failures } = status;
+        let Status { done, total, mut behind_since, failures, trigger: _ } = status;
         if let Task::Upload(table) = task {
             behind_since = shared.state::<Archives>().waits_since(table);
         }

@@ -73,9 +73,9 @@ pub(super) fn add(
     change: impl FnOnce(&mut Counts),
 ) {
     let mut all = lock(env.shared());
-    match all.get_mut(&subscriber.name) {
+    match all.get_mut(subscriber.name()) {
         Some(counts) => change(counts),
-        None => change(all.entry(subscriber.name.clone()).or_default()),
+        None => change(all.entry(subscriber.name().to_owned()).or_default()),
     }
 }
 

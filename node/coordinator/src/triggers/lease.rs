@@ -2,7 +2,7 @@
 //!
 //! So a new leader grants none until all that an earlier one may have granted have run out.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -20,6 +20,9 @@ const MARGIN: Duration = Duration::from_secs(3);
 /// How often a caller asks while it waits.
 const ASK_EVERY: Duration = Duration::from_millis(10);
 
+/// A wait that is longer is shown.
+const SHOWN_AFTER: Duration = Duration::from_secs(3);
+
 /// A lease that a caller has, or asks for.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Lease {
@@ -31,6 +34,41 @@ pub(super) struct Lease {
 
 #[derive(Default)]
 struct Granted(Mutex<Leases>);
+
+/// The leases for which callers on this node have waited long.
+#[derive(Default)]
+struct Wanted(Mutex<Vec<Lease>>);
+
+/// One of them.
+struct Waiting<'a> {
+    all: &'a Wanted,
+    token: u64,
+}
+
+impl Wanted {
+    fn lock(&self) -> MutexGuard<'_, Vec<Lease>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl<'a> Waiting<'a> {
+    fn begin(env: &'a impl Environment, lease: Lease) -> Self {
+        let (all, token) = (env.shared().state::<Wanted>(), lease.token);
+        all.lock().push(lease);
+        Self { all, token }
+    }
+}
+
+impl Drop for Waiting<'_> {
+    fn drop(&mut self) {
+        self.all.lock().retain(|lease| lease.token != self.token);
+    }
+}
+
+/// The addresses of the targets for whose leases this node has waited long.
+pub(super) fn waited_for(env: &impl Environment) -> Vec<String> {
+    env.shared().state::<Wanted>().lock().iter().map(|lease| lease.address.clone()).collect()
+}
 
 impl Lease {
     /// Waits for one. The call has to begin at once. `None` if it is not wanted any more.
@@ -46,12 +84,16 @@ impl Lease {
             (target.timeout * 9 / 8 + MARGIN).as_secs(),
         );
         let lease = Self { address: target.address(), token, most, seconds };
+        let (began, mut waiting) = (env.now(), None);
         while is_wanted() {
             let asked = env.now();
             let answer =
                 ask_leader_of(env, PartitionId::CATALOG, Question::Acquire(lease.clone())).await;
             if answer == Some(Answer::Yes) && env.now() < asked + TO_BEGIN {
                 return Some(lease);
+            }
+            if waiting.is_none() && env.now() > began + SHOWN_AFTER {
+                waiting = Some(Waiting::begin(env, lease.clone()));
             }
             env.sleep(ASK_EVERY).await;
         }

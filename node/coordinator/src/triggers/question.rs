@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 use stator_model::{DescriptionVersion, NodeId, PartitionId, Timestamp};
 use stator_replica::trigger;
 
-use super::UNREADABLE;
 use super::lease::Lease;
-use super::status::{self, Part};
+use super::reports::{self, Report};
+use super::{UNREADABLE, table_of};
 use crate::{Environment, LeaderAnswer, Rpc, ask_leader, leader_of, replica};
 
 /// How long another node may take to answer.
@@ -36,7 +36,7 @@ pub(super) enum Answer {
     Yes,
     No,
     NotLeader(Option<u64>),
-    Status(Vec<Part>),
+    Status(Vec<Report>),
 }
 
 /// Whether a partition has delivered its changes up to a moment, for good.
@@ -89,7 +89,7 @@ pub async fn answer(env: &impl Environment, question: &[u8]) -> Bytes {
 
 async fn answer_here(env: &impl Environment, question: &Question) -> Answer {
     let (group, answer) = match question {
-        Question::Status => return Answer::Status(status::parts(env)),
+        Question::Status => return Answer::Status(reports::of_node(env)),
         Question::Acquire(lease) => (PartitionId::CATALOG, lease.grant(env).await),
         Question::Release(lease) => {
             lease.take_back(env);
@@ -123,9 +123,7 @@ fn noted(
     since: DescriptionVersion,
 ) -> Option<Timestamp> {
     let handle = replica(env, partition).filter(|it| it.is_serving())?;
-    let table =
-        env.view(|view| view.catalog.table(&view.catalog.partition(partition)?.table).cloned())?;
-    let subscription = table.triggers.subscriptions().find(|it| it.since == since)?;
+    let subscription = table_of(env, partition)?.triggers.subscription(since)?;
     Some(
         env.readable(
             partition,

@@ -7,75 +7,69 @@ use bytes::Bytes;
 use stator_archive::Bucket;
 use stator_model::{DEFAULT_STORE, UnixMillis, planted};
 use stator_operation::streams::shard_id;
-use stator_trigger::{Answer, Call, Delivery, Failure, OnFailure, Record, Step, Target};
+use stator_trigger::{Answer, Call, Delivery, Failure, OnFailure, Protocol, Record, Step, Target};
 
 use super::lease::Lease;
-use super::{Fate, Follower, counts};
+use super::{Fate, Follower, LOOK_EVERY};
 use crate::base::{Backoff, aging_time};
 use crate::{Environment, within};
 
+/// Between the calls to a destination for failures.
 const PAUSES: Backoff = Backoff::between(Duration::from_millis(50), Duration::from_secs(5));
-/// Failures in a row that are retried at once, so that halving a batch is quick.
-const AT_ONCE: u32 = 1;
+/// Before another runner is tried, at most.
+const BUSY_PAUSE: Duration = Duration::from_millis(50);
 
-/// `None` if the task has to end first.
-pub(super) async fn all<E: Environment>(
+/// Delivers the batch of a lane. `None` if the task has to end first.
+pub(super) async fn deliver<E: Environment>(
     follower: &Follower<'_, E>,
+    lane: usize,
     records: Vec<Record>,
 ) -> Option<()> {
-    if records.is_empty() {
-        return Some(());
-    }
-    let lanes = Delivery::all(records, &follower.subscriber.settings)
-        .into_iter()
-        .map(|it| deliver(follower, it));
-    follower.env.all(lanes.collect()).await.into_iter().collect::<Option<()>>()?;
-    follower.task.succeeded(follower.env);
-    Some(())
-}
-
-async fn deliver<E: Environment>(
-    follower: &Follower<'_, E>,
-    mut delivery: Delivery<'_>,
-) -> Option<()> {
-    let Follower { env, task, subscriber, .. } = follower;
+    let Follower { env, subscriber, .. } = follower;
     let (env, settings) = (*env, &subscriber.settings);
-    let (mut backoff, mut failures) = (PAUSES, 0);
+    let mut delivery = Delivery::of(records, settings);
     loop {
-        let oldest =
-            aging_time(env, settings.max_age).0.saturating_sub(settings.max_age.as_secs() * 1_000);
-        let call = match delivery.next(UnixMillis(oldest)) {
-            Step::Done => return Some(()),
+        let pause = delivery.pause();
+        let records = match delivery.next(oldest(follower)) {
+            Step::Done => {
+                follower.lane_works(lane);
+                return Some(());
+            }
             Step::GiveUp(failure) => {
-                give_up(follower, failure).await?;
-                (backoff, failures) = (PAUSES, 0);
+                give_up(follower, lane, failure).await?;
                 continue;
             }
-            Step::Send(records) => Call::of(records, &settings.target, &subscriber.source),
+            Step::Send(records) => records,
         };
-        let answer = self::call(env, &settings.target, &call, || follower.is_wanted()).await?;
-        drop(call);
-        let (delivered, problem) = delivery.answered(answer);
-        follower.count(Fate::Delivered, delivered as u64);
-        task.update(env, |status| status.done += delivered as u64);
-        if delivered > 0 {
-            (backoff, failures) = (PAUSES, 0);
+        let end = env.now() + pause;
+        while env.now() < end && follower.is_wanted() {
+            env.sleep(end.saturating_sub(env.now()).min(LOOK_EVERY)).await;
         }
-        if let Some(why) = problem {
-            failed(follower, format!("{}: {why}", settings.target.address()));
-            failures += 1;
-            if failures > AT_ONCE {
-                backoff.wait(env).await;
+        let first = records.first()?.at;
+        let request = Call::of(records, &settings.target, &subscriber.sender);
+        let answer = call(env, &settings.target, &request, || follower.is_wanted()).await?;
+        drop(request);
+        let is_busy = answer == Answer::Busy;
+        let (delivered, problem) = delivery.answered(answer);
+        follower.passed(Fate::Delivered, delivered);
+        match problem {
+            Some(why) => {
+                follower.call_failed(lane, first, format!("{}: {why}", settings.target.address()))
             }
+            None if is_busy => Backoff::between(BUSY_PAUSE, BUSY_PAUSE).wait_randomly(env).await,
+            None if delivered > 0 => follower.lane_works(lane),
+            None => {}
         }
     }
 }
 
-fn failed<E: Environment>(follower: &Follower<'_, E>, why: String) {
-    counts::add(follower.env, &follower.subscriber, |counts| counts.failed_calls += 1);
-    follower.task.retries(follower.env, why);
-    // Records behind those that it holds may be deleted meanwhile.
-    follower.progress();
+/// Records from before this moment are too old. Their age counts from the end of an initial load.
+fn oldest<E: Environment>(follower: &Follower<'_, E>) -> UnixMillis {
+    let (max_age, load) =
+        (follower.subscriber.settings.max_age, follower.subscriber.subscription.load);
+    let now = aging_time(follower.env, max_age);
+    let oldest = UnixMillis(now.0.saturating_sub(max_age.as_secs() * 1_000));
+    if load.is_some_and(|load| load.keeps(oldest)) { UnixMillis(0) } else { oldest }
 }
 
 /// Makes one call, within the limits of the target. `None` if it is not wanted any more before it begins.
@@ -90,7 +84,7 @@ pub(super) async fn call(
         Some(most) => Some(Lease::acquire(env, target, most, &is_wanted).await?),
         None => None,
     };
-    let answer = within(env, target.timeout, env.call(target, call)).await;
+    let answer = within(env, target.timeout, exchange(env, target, call)).await;
     let answer = answer.unwrap_or_else(|| {
         Answer::Unanswered(format!("it has not answered within {} s", target.timeout.as_secs()))
     });
@@ -103,29 +97,53 @@ pub(super) async fn call(
     Some(answer)
 }
 
+/// The same without any limit.
+pub(super) async fn exchange(env: &impl Environment, target: &Arc<Target>, call: &Call) -> Answer {
+    let Protocol::Files(files) = &target.protocol else { return env.call(target, call).await };
+    let stored = async {
+        let bucket = bucket(env, &files.store)?;
+        let done = match call {
+            Call::File { name, body } => bucket.put(name, body.clone()).await,
+            Call::Probe | Call::Request { .. } | Call::Messages(_) => {
+                bucket.folders("changes").await.map(drop)
+            }
+        };
+        done.map_err(|error| error.to_string())
+    };
+    stored.await.map_or_else(Answer::Unavailable, |()| Answer::Taken(Bytes::new()))
+}
+
 /// Returns once the destination for failures has the records, if there is one. What is too large for it is halved.
-async fn give_up<E: Environment>(follower: &Follower<'_, E>, failure: Failure) -> Option<()> {
+async fn give_up<E: Environment>(
+    follower: &Follower<'_, E>,
+    lane: usize,
+    failure: Failure,
+) -> Option<()> {
     let (env, subscriber) = (follower.env, &follower.subscriber);
     let problem = failure.problem.as_deref().unwrap_or("they were not sent");
     let why = format!("{:?}: {problem}", failure.cause);
+    let missed = |fate, failure: &Failure, what| {
+        let (count, first) =
+            (failure.records.len() as u64, failure.records.first().map(|it| it.at));
+        follower.missed(fate, count, first, format!("{what}; {why}"));
+    };
     let Some(destination) = &subscriber.settings.on_failure else {
-        follower.missed(Fate::Discarded, failure.records.len() as u64, format!("discarded; {why}"));
+        missed(Fate::Discarded, &failure, "discarded");
         return Some(());
     };
     let (function, mut left) = (subscriber.settings.target.address(), vec![failure]);
     while let Some(mut failure) = left.pop() {
         let shard = shard_id(failure.records.first()?.shard, follower.handle.partition());
         let document = failure.document(&function, &shard, env.wall());
-        if divert(follower, destination, &failure, document).await? {
-            let what = format!("handed to the destination for failures; {why}");
-            follower.missed(Fate::Diverted, failure.records.len() as u64, what);
+        if divert(follower, (lane, destination), &failure, document).await? {
+            missed(Fate::Diverted, &failure, "handed to the destination for failures");
         } else if let Some(later) = failure.split() {
             left.extend([later, failure]);
         } else {
             let summary = failure.summary(&function, &shard, env.wall());
-            divert(follower, destination, &failure, summary).await?;
-            let what = format!("discarded, and too large for the destination for failures; {why}");
-            follower.missed(Fate::Discarded, 1, what);
+            divert(follower, (lane, destination), &failure, summary).await?;
+            let what = "discarded, and too large for the destination for failures";
+            missed(Fate::Discarded, &failure, what);
         }
     }
     Some(())
@@ -134,7 +152,7 @@ async fn give_up<E: Environment>(follower: &Follower<'_, E>, failure: Failure) -
 /// Tries until the destination for failures has a document, or refuses its size. Returns whether it has.
 async fn divert<E: Environment>(
     follower: &Follower<'_, E>,
-    destination: &OnFailure,
+    (lane, destination): (usize, &OnFailure),
     failure: &Failure,
     document: Bytes,
 ) -> Option<bool> {
@@ -142,8 +160,11 @@ async fn divert<E: Environment>(
     while follower.is_wanted() {
         let problem = match destination {
             OnFailure::Store(store) => {
-                let name =
-                    format!("{}/{}", folder(env, &follower.subscriber.name), failure.object_name());
+                let name = format!(
+                    "{}/{}",
+                    folder(env, follower.subscriber.name()),
+                    failure.object_name()
+                );
                 let put = async {
                     bucket(env, store)?
                         .put(&name, document.clone())
@@ -162,7 +183,8 @@ async fn divert<E: Environment>(
             }
         };
         let Some(problem) = problem else { return Some(true) };
-        failed(follower, format!("the destination for failures: {problem}"));
+        let why = format!("the destination for failures: {problem}");
+        follower.call_failed(lane, failure.records.first()?.at, why);
         backoff.wait(env).await;
     }
     None

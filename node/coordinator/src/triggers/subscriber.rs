@@ -5,25 +5,28 @@
 use std::sync::Arc;
 
 use stator_admin::api::trigger::TriggerSpec;
-use stator_model::trigger::{KinesisDestination, Subscription, Trigger};
-use stator_model::{DescriptionVersion, StreamView, TableDescription, TableId, Timestamp};
-use stator_operation::streams::Event;
+use stator_catalog::{Catalog, FeatureLevel};
+use stator_model::trigger::{KinesisDestination, Secrets, Subscription, Trigger};
+use stator_model::{
+    DescriptionVersion, StreamView, TableDescription, TableId, Timestamp, UnixMillis,
+};
+use stator_operation::streams::{Event, EventSource, Mark};
 use stator_replica::trigger::Change;
-use stator_trigger::{Record, Settings};
+use stator_trigger::{Record, Sender, Settings};
 
 use super::kinesis;
 use crate::Environment;
 
 /// What the catalog has of it.
 #[derive(Clone, PartialEq, Eq)]
-pub(super) enum Entry {
+enum Entry {
     Declared(Arc<Trigger>),
     Kinesis(KinesisDestination),
 }
 
 impl Entry {
     fn of(table: &TableDescription, since: DescriptionVersion) -> Option<(Self, Subscription)> {
-        if let Some(trigger) = table.triggers.declared.iter().find(|it| it.since == since) {
+        if let Some(trigger) = begun_with(table, since) {
             return Some((Self::Declared(Arc::clone(trigger)), trigger.subscription()));
         }
         let live = |it: &KinesisDestination| {
@@ -33,14 +36,40 @@ impl Entry {
     }
 }
 
+/// The declared trigger that began with this version.
+pub(super) fn begun_with(
+    table: &TableDescription,
+    since: DescriptionVersion,
+) -> Option<&Arc<Trigger>> {
+    table.triggers.declared.iter().find(|trigger| trigger.since == since)
+}
+
+/// The spec of a declared trigger, and its settings.
+///
+/// # Errors
+/// Why it cannot work on this node.
+pub(super) fn settings_of(
+    env: &impl Environment,
+    trigger: &Trigger,
+) -> Result<(TriggerSpec, Settings), String> {
+    let later = |error| format!("its settings are of a later version: upgrade this node ({error})");
+    checked(env, (serde_json::from_str(&trigger.spec).map_err(later)?, &trigger.secrets.0))
+}
+
+fn checked(
+    env: &impl Environment,
+    (spec, secrets): (TriggerSpec, &Secrets),
+) -> Result<(TriggerSpec, Settings), String> {
+    let settings = Settings::of(&spec, secrets, &env.service().region);
+    Ok((spec, settings.map_err(|violation| violation.to_string())?))
+}
+
 /// See the module.
 pub(super) struct Subscriber {
-    pub(super) name: String,
+    pub(super) sender: Sender,
     pub(super) table: TableId,
-    /// The ARN of the table.
-    pub(super) source: String,
     pub(super) subscription: Subscription,
-    pub(super) entry: Entry,
+    entry: Entry,
     pub(super) spec: TriggerSpec,
     pub(super) settings: Settings,
 }
@@ -54,27 +83,29 @@ impl Subscriber {
     ) -> Option<Result<Self, String>> {
         let (entry, subscription) = Entry::of(table, since)?;
         let declared = match &entry {
-            Entry::Declared(trigger) => serde_json::from_str(&trigger.spec)
-                .map(|spec| (spec, trigger.secrets.0.clone()))
-                .map_err(|error| {
-                    format!("its settings are of a later version: upgrade this node ({error})")
-                }),
-            Entry::Kinesis(destination) => kinesis::spec(env, &table.name, &destination.stream),
+            Entry::Declared(trigger) => settings_of(env, trigger),
+            Entry::Kinesis(destination) => kinesis::spec(env, &table.name, &destination.stream)
+                .and_then(|(spec, secrets)| checked(env, (spec, &secrets))),
         };
-        Some(declared.and_then(|(spec, secrets)| {
-            let settings = Settings::of(&spec, &secrets, &env.service().region)
-                .map_err(|it| it.to_string())?;
-            let (name, source) = (table.trigger_name(since), env.service().table_arn(&table.name));
-            Ok(Self { name, table: table.id, source, subscription, entry, spec, settings })
+        let (name, source) = (table.trigger_name(since), env.service().table_arn(&table.name));
+        let sender = Sender { name, source, run: since.get() };
+        Some(declared.map(|(spec, settings)| Self {
+            sender,
+            table: table.id,
+            subscription,
+            entry,
+            spec,
+            settings,
         }))
     }
 
-    /// The trigger of this name.
-    pub(super) fn named(env: &impl Environment, name: &str) -> Option<Result<Self, String>> {
-        let (table, since) = env.view(|view| {
-            view.catalog.trigger(name).map(|(table, it)| (Arc::clone(table), it.since))
-        })?;
-        Self::of(env, &table, since)
+    pub(super) fn name(&self) -> &str {
+        &self.sender.name
+    }
+
+    /// `None` if it is a destination in Kinesis.
+    pub(super) fn declared(&self) -> Option<&Trigger> {
+        if let Entry::Declared(trigger) = &self.entry { Some(trigger) } else { None }
     }
 
     /// Whether the catalog still has it so.
@@ -84,6 +115,18 @@ impl Subscriber {
         now.is_some_and(|(entry, _)| entry == self.entry)
     }
 
+    /// Whether it still delivers the last changes of an earlier table of this name, which may have had the same items.
+    pub(super) fn follows_deleted_table(
+        &self,
+        catalog: &Catalog,
+        table: &TableDescription,
+    ) -> bool {
+        let age =
+            |table: &TableDescription| (table.deleted().unwrap_or(UnixMillis(u64::MAX)), table.id);
+        catalog.has_level(FeatureLevel::LASTING_TRIGGERS)
+            && catalog.draining(&table.name, self.name()).any(|(other, _)| age(other) < age(table))
+    }
+
     /// The records of those changes that it wants; `None` if this node's catalog does not know their stream yet.
     pub(super) fn records(
         &self,
@@ -91,16 +134,23 @@ impl Subscriber {
         table: &TableDescription,
         changes: Vec<Change>,
     ) -> Option<Vec<Record>> {
-        let (service, mut records, mut stream) = (env.service(), Vec::new(), None);
+        let (service, now, mut records, mut stream) = (env.service(), env.wall(), Vec::new(), None);
+        let replayed = self.declared().and_then(|trigger| trigger.replayed);
         for Change { logged, shard } in changes {
-            let record = |(view, arn): (StreamView, &str), shard| {
+            let (at, is_removal) = (logged.at, logged.new.is_none());
+            let (time, mark) = match at.millis() {
+                _ if at.is_loaded() => (now, Some(Mark::Load)),
+                time => (time, replayed.filter(|asked| time <= *asked).map(|_| Mark::Replay)),
+            };
+            let record = |view, arn, shard| {
+                let source = EventSource { arn, time, mark };
                 let Event { id, key, json } =
-                    Event::of(&logged, &table.key_schema, (view, arn), &service.region);
-                Record { id, at: logged.at, key: key.into(), json: json.into(), shard }
+                    Event::of(&logged, table, view, source, &service.region);
+                Record { id, at, time, is_removal, key: key.into(), json: json.into(), shard }
             };
             match (&self.entry, shard) {
                 (Entry::Kinesis(destination), _) => {
-                    let record = record((StreamView::NewAndOldImages, ""), Timestamp::ZERO);
+                    let record = record(StreamView::NewAndOldImages, "", Timestamp::ZERO);
                     records.push(
                         record.for_kinesis(&table.name, destination.precision.unwrap_or_default()),
                     );
@@ -117,7 +167,7 @@ impl Subscriber {
                         continue;
                     };
                     records.extend(
-                        Some(record((known.view, arn), shard.started))
+                        Some(record(known.view, arn, shard.started))
                             .filter(|it| self.settings.filter.matches(&it.json)),
                     );
                 }

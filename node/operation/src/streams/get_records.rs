@@ -162,8 +162,8 @@ impl Output {
         writer.object(|reply| {
             reply.member("Records").array(|list| {
                 for change in &self.changes.changes {
-                    let (schema, view) = (&self.table.key_schema, self.stream.view);
-                    Record { change, schema, view, region: &self.region, source: None }.write(list);
+                    let (table, view) = (&*self.table, self.stream.view);
+                    Record { change, table, view, region: &self.region, source: None }.write(list);
                 }
             });
             if let Some(next) = &self.next {

@@ -1,6 +1,8 @@
 //! A record of a stream, as clients see it ("Record" and "StreamRecord", API reference).
 
-use stator_model::{Item, ItemView as _, KeySchema, StreamView, UnixMillis, to_item_of};
+use stator_model::{
+    Item, ItemView as _, StreamView, TableDescription, TableId, UnixMillis, to_item_of,
+};
 use stator_protocol::JsonWriter;
 
 use crate::read::LoggedChange;
@@ -8,11 +10,31 @@ use crate::read::LoggedChange;
 /// See the module.
 pub(super) struct Record<'a> {
     pub(super) change: &'a LoggedChange,
-    pub(super) schema: &'a KeySchema,
+    pub(super) table: &'a TableDescription,
     pub(super) view: StreamView,
     pub(super) region: &'a str,
-    /// The ARN of the stream, if the record is for a trigger. Lambda's events have it, and name the service in lower case.
-    pub(super) source: Option<&'a str>,
+    /// Only if the record is for a trigger. Lambda's events name the service in lower case.
+    pub(super) source: Option<EventSource<'a>>,
+}
+
+/// Where the record of a trigger is from.
+#[derive(Clone, Copy, Debug)]
+pub struct EventSource<'a> {
+    /// The ARN of the stream.
+    pub arn: &'a str,
+    /// When the change was made, or the item loaded.
+    pub time: UnixMillis,
+    /// `None` for a change that comes in its turn.
+    pub mark: Option<Mark>,
+}
+
+/// Why a record comes out of its turn, so that a handler which skips low sequence numbers can tell.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mark {
+    /// It is an item of an initial load.
+    Load,
+    /// An operator has asked for a replay.
+    Replay,
 }
 
 /// A record as it stands in an event of Lambda.
@@ -27,15 +49,17 @@ pub struct Event {
 }
 
 impl Event {
-    /// The record of a change in the stream with this view and this ARN.
+    /// The record of a change in a stream with this view.
     pub fn of(
         change: &LoggedChange,
-        schema: &KeySchema,
-        (view, arn): (StreamView, &str),
+        table: &TableDescription,
+        view: StreamView,
+        source: EventSource<'_>,
         region: &str,
     ) -> Self {
         let (mut json, mut key_json) = (JsonWriter::new(), JsonWriter::new());
-        let (id, key) = Record { change, schema, view, region, source: Some(arn) }.write(&mut json);
+        let (id, key) =
+            Record { change, table, view, region, source: Some(source) }.write(&mut json);
         key_json.item(&key);
         Self { id, key: key_json.into_bytes(), json: json.into_bytes() }
     }
@@ -44,7 +68,7 @@ impl Event {
 impl Record<'_> {
     /// Returns its id and its key.
     pub(super) fn write(&self, list: &mut JsonWriter) -> (u128, Item) {
-        let LoggedChange { at, old, new, by_service } = self.change;
+        let LoggedChange { at, old, new, by_service, has_unique_id } = self.change;
         let name = match (old, new) {
             (None, _) => "INSERT",
             (Some(_), Some(_)) => "MODIFY",
@@ -56,8 +80,8 @@ impl Record<'_> {
         let images = old.into_iter().chain(new).map(|image| u64::from(image.size().0));
         let bytes = u64::from(key.size().0) + images.sum::<u64>();
         let number = at.sequence_number();
-        // Unique in the table, and the same whenever the record is read.
-        let id = event_id(&key, &number);
+        // IMPORTANT: the same whenever the record is read.
+        let id = event_id(has_unique_id.then_some(self.table.id), &key, &number);
         list.object(|record| {
             record.member("eventID").text(&format!("{id:032x}"));
             record.member("eventName").text(name);
@@ -65,8 +89,8 @@ impl Record<'_> {
             record.member("eventSource").text("aws:dynamodb");
             record.member("awsRegion").text(self.region);
             record.member("dynamodb").object(|change| {
-                let second = UnixMillis(at.millis().0 / 1000 * 1000);
-                change.member("ApproximateCreationDateTime").timestamp(second);
+                let time = self.source.map_or(at.millis(), |source| source.time);
+                change.member("ApproximateCreationDateTime").timestamp(time.whole_second());
                 change.member("Keys").item(&key);
                 if let Some(new) = new {
                     change.member("NewImage").item(new.as_ref());
@@ -89,21 +113,29 @@ impl Record<'_> {
                     identity.member(names.1).text("dynamodb.amazonaws.com");
                 });
             }
-            self.source.into_iter().for_each(|arn| record.member("eventSourceARN").text(arn));
+            if let Some(EventSource { arn, mark, .. }) = self.source {
+                record.member("eventSourceARN").text(arn);
+                match mark {
+                    Some(Mark::Load) => record.member("statorDelivery").text("LOAD"),
+                    Some(Mark::Replay) => record.member("statorDelivery").text("REPLAY"),
+                    None => {}
+                }
+            }
         });
         (id, key)
     }
 
     fn key(&self) -> Item {
         let image = self.change.new.as_ref().or(self.change.old.as_ref());
-        let is_key = |name: &str| self.schema.attributes().any(|attribute| attribute.name == name);
+        let is_key = |name: &str| self.table.key_schema.attributes().any(|key| key.name == name);
         image.map_or_else(Item::new, |image| to_item_of(image.as_ref(), &is_key))
     }
 }
 
-/// FNV-1a of 128 bits, over the key and the sequence number.
-fn event_id(key: &Item, number: &str) -> u128 {
-    let mut bytes = Vec::with_capacity(key.size().0 as usize + 64);
+/// FNV-1a of 128 bits, over the table, the key and the sequence number.
+fn event_id(table: Option<TableId>, key: &Item, number: &str) -> u128 {
+    let mut bytes = Vec::with_capacity(key.size().0 as usize + 80);
+    bytes.extend(table.iter().flat_map(TableId::as_bytes));
     key.put_binary(&mut bytes);
     bytes.extend_from_slice(number.as_bytes());
     bytes.into_iter().fold(0x6c62_272e_07bb_0142_62b8_2175_6295_c58d, |sum: u128, byte| {

@@ -123,6 +123,8 @@ struct ChangeMessage {
     new: Option<Bytes>,
     #[prost(bool, tag = "4")]
     by_service: bool,
+    #[prost(bool, tag = "5")]
+    has_unique_id: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -291,6 +293,7 @@ fn changes_message(changes: Option<&Changes>) -> ChangesMessage {
         old: change.old.as_ref().map(bytes),
         new: change.new.as_ref().map(bytes),
         by_service: change.by_service,
+        has_unique_id: change.has_unique_id,
     };
     let all = changes.changes.iter().map(message).collect();
     let Changes { has_ended, is_trimmed, passed, .. } = *changes;
@@ -300,12 +303,13 @@ fn changes_message(changes: Option<&Changes>) -> ChangesMessage {
 fn changes(message: ChangesMessage, walk: &ChangeWalk) -> Result<Option<Changes>, Error> {
     let (mut room, mut last) = (walk.room, walk.after);
     let mut changes = Vec::with_capacity(message.changes.len());
-    for ChangeMessage { at, old, new, by_service } in message.changes {
+    for ChangeMessage { at, old, new, by_service, has_unique_id } in message.changes {
         let change = LoggedChange {
             at: Timestamp::from_bits(at),
             old: old.map(|bytes| item("old image", bytes)).transpose()?,
             new: new.map(|bytes| item("new image", bytes)).transpose()?,
             by_service,
+            has_unique_id,
         };
         if room.is_used_up() || change.at <= last {
             return Err(Error::Field("change"));

@@ -497,6 +497,7 @@ fn what_was_found_fits_the_part() {
         old: None,
         new: Some(row(false).item),
         by_service: true,
+        has_unique_id: at % 3 == 0,
     };
     let found = |all: &[u64]| {
         let changes = all.iter().map(|at| change(*at)).collect();

@@ -185,6 +185,8 @@ impl CatalogMachine {
             | Change::RemoveBackup(_)
             | Change::PutRemoteCluster(_)
             | Change::RemoveRemoteCluster(_)
+            | Change::PutWaitingTrigger(_)
+            | Change::RemoveWaitingTrigger(_)
             | Change::PutJob(_)
             | Change::RemoveJob(_) => return,
         };

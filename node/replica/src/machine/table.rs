@@ -19,6 +19,7 @@ pub(super) use self::staged::Staged;
 use self::staged::{Totals, stage, stage_local};
 use super::changes::{self, ChangeLimits};
 use super::{Deferred, Draft, WriteQueue};
+use crate::changes::UNIQUE_IDS;
 use crate::entry::{Room, WriteSet};
 use crate::event::{Answer, NotDone, Now, Upkeep, WriteRequest};
 use crate::feed::{self, FeedRequest};
@@ -26,6 +27,7 @@ use crate::handle::ReplicaHandle;
 use crate::intents::Intents;
 use crate::lag::{IndexStatus, Late, Recorded};
 use crate::overlay::{Overlay, Seen};
+use crate::readers::set_cursor;
 use crate::split::SplitRequest;
 use crate::{expiry, trigger};
 
@@ -68,6 +70,8 @@ pub(crate) struct Configuration {
     pub(crate) floor: Timestamp,
     /// The versions with which triggers came that start at the latest.
     pub(crate) latest: Vec<DescriptionVersion>,
+    /// See [`TableDescription::unique_ids`].
+    pub(crate) unique_ids: Option<DescriptionVersion>,
 }
 
 impl Configuration {
@@ -77,6 +81,7 @@ impl Configuration {
         stream: None,
         floor: Timestamp::ZERO,
         latest: Vec::new(),
+        unique_ids: None,
     };
 
     /// What partitions of this table have to know.
@@ -85,7 +90,7 @@ impl Configuration {
         let latest = table.triggers.subscriptions().filter(|it| it.start == Start::Latest);
         let (stream, latest) =
             (table.stream().map(|it| it.enabled), latest.map(|it| it.since).collect());
-        Self { version: table.version, stream, floor, latest }
+        Self { version: table.version, stream, floor, latest, unique_ids: table.unique_ids }
     }
 }
 
@@ -252,6 +257,9 @@ impl TableMachine {
             let begin =
                 |since: &_| trigger::set_position(self.partition, *since, leading.totals.highest);
             writes.effects.extend(new.map(begin));
+            if wanted.unique_ids.is_some_and(|since| since > leading.version) {
+                writes.effects.push(set_cursor(self.partition, UNIQUE_IDS, leading.totals.highest));
+            }
             staged.configure(self.partition, &wanted, now, &mut writes);
             return Some(staged.draft(writes, deferred));
         }

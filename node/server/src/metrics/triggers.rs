@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
-use prometheus::{GaugeVec, IntCounterVec, Opts};
+use prometheus::{Gauge, GaugeVec, IntCounterVec, Opts};
 use stator_coordinator::{Shared, triggers};
 use stator_replica::Published;
 
@@ -24,6 +24,7 @@ struct Families {
     failed_calls: IntCounterVec,
     lag: GaugeVec,
     failing: GaugeVec,
+    held: Gauge,
 }
 
 impl Families {
@@ -47,13 +48,17 @@ impl Families {
             )?,
             failing: gauge(
                 "stator_trigger_failing_partitions",
-                "Partitions that this node leads, and whose last call has failed.",
+                "Partitions that this node leads, and whose last call has failed or whose stream is switched off.",
+            )?,
+            held: Gauge::new(
+                "stator_trigger_held_bytes",
+                "Records that all triggers have read on this node, and not yet delivered.",
             )?,
         })
     }
 
-    fn all(&self) -> [&dyn Collector; 4] {
-        [&self.records, &self.failed_calls, &self.lag, &self.failing]
+    fn all(&self) -> [&dyn Collector; 5] {
+        [&self.records, &self.failed_calls, &self.lag, &self.failing, &self.held]
     }
 }
 
@@ -88,6 +93,7 @@ impl Collector for TriggerMetrics {
                 .set(Duration::from_millis(shown.lag_millis).as_secs_f64());
             families.failing.with_label_values(&[name]).set(shown.failing as f64);
         }
+        families.held.set(triggers::held_bytes(&self.shared) as f64);
         families.all().into_iter().flat_map(Collector::collect).collect()
     }
 }

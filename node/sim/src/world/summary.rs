@@ -57,6 +57,10 @@ pub struct Summary {
     pub moved: u64,
     /// Records that the targets of triggers have taken.
     pub delivered: u64,
+    /// Those of them that were items of an initial load.
+    pub loaded: u64,
+    /// Calls of which they have taken a part.
+    pub partial_answers: u64,
     /// Partitions that the balancer had weighed in the end.
     pub weighed: u64,
     /// Nodes that joined a cluster.

@@ -38,6 +38,8 @@ pub(crate) fn add(sum: &mut Summary, one: &Summary) {
     sum.damaged += one.damaged;
     sum.moved += one.moved;
     sum.delivered += one.delivered;
+    sum.loaded += one.loaded;
+    sum.partial_answers += one.partial_answers;
     sum.weighed += one.weighed;
     sum.entries += one.entries;
     sum.terms += one.terms;

@@ -1,6 +1,6 @@
 //! Clusters whose tables have triggers, with targets that fail in every way.
 
-use stator_sim::{Plan, replay};
+use stator_sim::{Plan, Summary, replay};
 
 use crate::number;
 use crate::seeds::run_all;
@@ -14,9 +14,10 @@ fn triggering_clusters_find_nothing() {
     }
     let seeds = 80 * number("STATOR_CASES").unwrap_or(1).max(1);
     let total = run_all(seeds, Plan::triggering_cluster);
-    let (delivered, splits) = (total.delivered, total.splits);
+    let Summary { delivered, loaded, partial_answers, splits, .. } = total;
     println!(
-        "evidence: simulated triggers seeds={seeds} delivered={delivered} splits={splits} violations=0"
+        "evidence: simulated triggers seeds={seeds} delivered={delivered} loaded={loaded} partial_answers={partial_answers} splits={splits} violations=0"
     );
     assert!(delivered > seeds * 10 && splits > seeds, "{total:#?}");
+    assert!(loaded > seeds / 2 && partial_answers > seeds / 4, "{total:#?}");
 }

@@ -1,4 +1,3 @@
-use stator_model::object_store::Hidden;
 use stator_model::trigger::{Precision, Start};
 use stator_model::{StreamUpdate, StreamView, TableUpdate, Timestamp};
 
@@ -25,16 +24,9 @@ fn put(
     replays: bool,
 ) -> Result<(), Refusal> {
     let from = cluster.catalog.trigger("t").map(|(_, it)| (it.since, it.spec.clone()));
-    let (name, spec, secrets) = ("t".to_owned(), spec.to_owned(), Hidden(Default::default()));
-    let trigger = Box::new(Trigger {
-        name,
-        since: DescriptionVersion::FIRST,
-        start,
-        spec,
-        secrets,
-        object: None,
-        released: None,
-    });
+    let load = (spec == "load").then_some(Load::Running(DescriptionVersion::FIRST));
+    let trigger =
+        Box::new(Trigger { start, load, ..Trigger::new("t".to_owned(), spec.to_owned()) });
     cluster.run(&Command::Trigger(TriggerCommand::Put {
         table: table.to_owned(),
         trigger,
@@ -47,26 +39,48 @@ fn put(
 fn a_trigger_keeps_its_position_until_it_is_replayed_or_deleted() {
     let (mut cluster, [table, plain]) = cluster();
     let seen = |cluster: &Cluster| {
-        cluster
-            .catalog
-            .trigger("t")
-            .map(|(table, it)| (table.version.get(), it.since.get(), it.start))
+        let (table, it) = cluster.catalog.trigger("t")?;
+        Some((cluster.catalog.table_by_name(table)?.version.get(), it.since.get(), it.start))
     };
     let oldest = Start::After(Timestamp::ZERO);
-    let no_stream = TriggerRefusal::NoStream(plain.clone());
-    assert_eq!(put(&mut cluster, &plain, ("1", Start::Latest), false), Err(no_stream.into()));
     put(&mut cluster, &table, ("1", Start::Latest), false).unwrap();
     assert_eq!(seen(&cluster), Some((3, 3, Start::Latest)));
     put(&mut cluster, &table, ("2", oldest), false).unwrap();
     assert_eq!(seen(&cluster), Some((3, 3, Start::Latest)));
     put(&mut cluster, &table, ("2", oldest), true).unwrap();
     assert_eq!(seen(&cluster), Some((4, 4, oldest)));
+    assert_eq!(cluster.catalog.trigger("t").unwrap().1.origin.get(), 3);
     let elsewhere = TriggerRefusal::OtherTable(table.clone());
     assert_eq!(put(&mut cluster, &plain, ("2", oldest), false), Err(elsewhere.into()));
     cluster.run(&Command::Trigger(TriggerCommand::Delete("t".to_owned()))).unwrap();
     assert_eq!((seen(&cluster), cluster.catalog.tables_with_triggers().count()), (None, 0));
     put(&mut cluster, &table, ("2", oldest), false).unwrap();
     assert_eq!(seen(&cluster), Some((6, 6, oldest)));
+}
+
+fn finish(
+    cluster: &mut Cluster,
+    table: TableId,
+    partitions: Vec<PartitionId>,
+) -> Result<(), Refusal> {
+    let trigger = Arc::clone(cluster.catalog.table(&table).unwrap().triggers.named("t").unwrap());
+    cluster.run(&Command::Trigger(TriggerCommand::Finish { table, trigger, partitions }))
+}
+
+#[test]
+fn a_load_ends_only_when_all_partitions_have_reported_and_not_again_at_a_change_of_settings() {
+    let (mut cluster, [_, table]) = cluster();
+    let load = |cluster: &Cluster| cluster.catalog.trigger("t").unwrap().1.load;
+    put(&mut cluster, &table, ("load", Start::Latest), false).unwrap();
+    let (first, id) = (load(&cluster), cluster.catalog.table_by_name(&table).unwrap().id);
+    assert_eq!(finish(&mut cluster, id, Vec::new()), Err(TriggerRefusal::Stale.into()));
+    let partitions = vec![cluster.catalog.partitions_of(id)[0].id];
+    finish(&mut cluster, id, partitions).unwrap();
+    put(&mut cluster, &table, ("load", Start::Latest), true).unwrap();
+    assert!(matches!(load(&cluster), Some(Load::Ended(_))));
+    put(&mut cluster, &table, ("none", Start::Latest), false).unwrap();
+    put(&mut cluster, &table, ("load", Start::Latest), false).unwrap();
+    assert!(matches!(load(&cluster), Some(Load::Running(_))) && load(&cluster) != first);
 }
 
 #[test]

@@ -63,7 +63,14 @@ impl ChangeLog {
         let new = new.map(|item| whole(recording.after(item.as_ref()).view()));
         self.changes.insert(
             (partition, at),
-            LoggedChange { at, old, new, by_service: recording.is_by_service() },
+            LoggedChange {
+                at,
+                // So the sessions pin both forms.
+                has_unique_id: old.is_some(),
+                old,
+                new,
+                by_service: recording.is_by_service(),
+            },
         );
     }
 

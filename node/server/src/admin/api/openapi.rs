@@ -95,6 +95,9 @@ fn list(it: &mut Description) {
     it.add::<Done>("delete /v1/triggers/{name}", "Deletes a trigger, if there is one");
     it.add::<api::trigger::Resend>("post /v1/triggers/{name}/resend", "Has this node send the failed batches of a trigger again");
     it.add::<api::trigger::Resend>("get /v1/triggers/{name}/resend", "How far this node is with that");
+    it.add::<api::trigger::FailedBatches>("get /v1/triggers/{name}/batches", "The failed batches of a trigger in its object store");
+    it.add::<Done>("delete /v1/triggers/{name}/batches/{id}", "Drops a failed batch");
+    it.add::<api::trigger::Resend>("post /v1/triggers/{name}/batches/{id}/resend", "Has this node send one failed batch again");
     it.add::<api::Stores>("get /v1/object-stores", "All object stores, each just probed");
     it.add::<api::Store>("get /v1/object-stores/{name}", "An object store, just probed");
     it.add::<Done>("put /v1/object-stores/{name}", "Declares an object store").with::<api::DeclareStore>();

@@ -3,11 +3,11 @@
 use axum::Router;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
-use axum::routing::get;
+use axum::routing::{delete, get, post};
 use stator_coordinator::admin::{Order, TriggerOrder};
-use stator_coordinator::triggers::{self, resend};
+use stator_coordinator::triggers::{self, failed};
 
-use super::{BODY_BYTES, NodeLink, answer, carry_out, have_done, node, refuse_pages};
+use super::{BODY_BYTES, Done, NodeLink, answer, carry_out, have_done, node, refuse_pages};
 
 /// The most bytes of a declared trigger: two targets, each with certificates and a Secret.
 const TRIGGER_BYTES: usize = 256 * 1024;
@@ -16,7 +16,10 @@ pub(super) fn router() -> Router<NodeLink> {
     Router::new()
         .route("/v1/triggers", get(list))
         .route("/v1/triggers/{name}", get(show).put(declare).patch(change).delete(remove))
-        .route("/v1/triggers/{name}/resend", get(resend_progress).post(begin_resend))
+        .route("/v1/triggers/{name}/resend", get(resend_progress).post(resend_all))
+        .route("/v1/triggers/{name}/batches", get(batches))
+        .route("/v1/triggers/{name}/batches/{id}", delete(drop_batch))
+        .route("/v1/triggers/{name}/batches/{id}/resend", post(resend_one))
 }
 
 async fn list(State(link): State<NodeLink>) -> Response {
@@ -54,17 +57,46 @@ async fn remove(
     answer(async { have_done(&link, &order?).await }.await)
 }
 
-async fn resend_progress(State(link): State<NodeLink>, Path(name): Path<String>) -> Response {
-    answer(node(&link).map(|node| resend::progress(&*node, &name)))
+async fn batches(State(link): State<NodeLink>, Path(name): Path<String>) -> Response {
+    answer(async { failed::list(&*node(&link)?, &name).await }.await)
 }
 
-async fn begin_resend(
+async fn drop_batch(
+    State(link): State<NodeLink>,
+    Path((name, id)): Path<(String, String)>,
+    request: Request,
+) -> Response {
+    let node = refuse_pages(&request).and_then(|()| node(&link));
+    let dropped = async { failed::delete(&*node?, &name, &id).await }.await;
+    answer(dropped.map(|()| {
+        tracing::info!(trigger = name, batch = id, "a failed batch is dropped");
+        Done {}
+    }))
+}
+
+async fn resend_progress(State(link): State<NodeLink>, Path(name): Path<String>) -> Response {
+    answer(node(&link).map(|node| failed::progress(&*node, &name)))
+}
+
+async fn resend_all(
     State(link): State<NodeLink>,
     Path(name): Path<String>,
     request: Request,
 ) -> Response {
-    answer(refuse_pages(&request).and_then(|()| node(&link)).and_then(|node| {
-        resend::begin(&node, &name)?.map(tokio::spawn);
-        Ok(resend::progress(&*node, &name))
+    begin_resend(&link, &request, &name, None)
+}
+
+async fn resend_one(
+    State(link): State<NodeLink>,
+    Path((name, id)): Path<(String, String)>,
+    request: Request,
+) -> Response {
+    begin_resend(&link, &request, &name, Some(id))
+}
+
+fn begin_resend(link: &NodeLink, request: &Request, name: &str, id: Option<String>) -> Response {
+    answer(refuse_pages(request).and_then(|()| node(link)).and_then(|node| {
+        failed::resend(&node, name, id)?.map(tokio::spawn);
+        Ok(failed::progress(&*node, name))
     }))
 }
