@@ -10,10 +10,12 @@ use stator_model::StoreUri;
 
 mod admin;
 mod recover;
+mod runner;
 mod sidecar;
 
 pub use admin::Admin;
 pub use recover::Recover;
+pub use runner::Runner;
 pub use sidecar::{Endpoint, Sidecar};
 
 /// The data directory unless the command line names another.
@@ -52,6 +54,13 @@ pub enum Command {
     /// AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. The application may sign with any.
     #[command(after_help = sidecar::EXAMPLES)]
     Sidecar(Box<Sidecar>),
+    /// Run unchanged handlers of Lambda, as the `http` target of a trigger
+    ///
+    /// It starts the command so many times, and serves Lambda's Runtime API to each process. A process has one call at a time, is
+    /// killed at its deadline, and is started again. With WEBHOOK_SECRET it takes only calls that are signed with that, and beyond
+    /// loopback it needs one. On SIGTERM it finishes the calls that run.
+    #[command(after_help = runner::EXAMPLES)]
+    Runner(Runner),
     /// Look at a cluster, and change it: drain a node, replace a lost one, move replicas
     ///
     /// Uses the admin port of any node of the cluster.
@@ -307,6 +316,7 @@ mod tests {
             Command::Dev(dev) => Ok(*dev),
             Command::Serve(_)
             | Command::Sidecar(_)
+            | Command::Runner(_)
             | Command::Admin(_)
             | Command::Recover(_)
             | Command::Version => panic!("not dev"),

@@ -21,11 +21,13 @@ mod console;
 mod dev_certificate;
 mod member;
 mod parent;
+mod runner;
 mod sidecar;
 mod signals;
 
 use std::io::{self, Write};
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
@@ -90,6 +92,17 @@ enum StartError {
     Throughput(String),
     #[error(transparent)]
     Sidecar(#[from] crate::sidecar::Error),
+    #[error(
+        "--listen {0} can be reached by other machines, so calls have to be signed: set WEBHOOK_SECRET \
+         here and in the Secret of the trigger. `echo whsec_$(openssl rand -base64 32)` makes one"
+    )]
+    Unsigned(SocketAddr),
+    #[error("{}", stator_trigger::webhook::SECRET_FORM)]
+    BadSecret,
+    #[error("cannot copy this program into {}", .0.display())]
+    Install(PathBuf, #[source] io::Error),
+    #[error(transparent)]
+    Runner(#[from] stator_runner::Error),
 }
 
 /// Has the cluster of `dev` enforce what its option says, whatever the data directory has.
@@ -109,7 +122,7 @@ impl StartError {
     fn exit_code(&self) -> u8 {
         match self {
             Self::Node(error) if node::is_damage(error) => stator_admin::EXIT_DAMAGED,
-            Self::Exposed { .. } => EXIT_USAGE,
+            Self::Exposed { .. } | Self::Unsigned(_) | Self::BadSecret => EXIT_USAGE,
             Self::Bind { .. }
             | Self::FewFiles { .. }
             | Self::Threads(_)
@@ -119,6 +132,8 @@ impl StartError {
             | Self::Metrics(_)
             | Self::Throughput(_)
             | Self::Sidecar(_)
+            | Self::Install(..)
+            | Self::Runner(_)
             | Self::Tls(_)
             | Self::Node(_) => EXIT_START,
         }
@@ -138,7 +153,10 @@ fn bind_hint(error: &io::Error, option: &str) -> String {
 
 /// Runs what the command line asks for, and returns when it is done.
 pub fn run(cli: Cli) -> ExitCode {
-    data_dir::make_private();
+    // A handler inherits the mask of its runner, which has no data.
+    if !matches!(cli.command, Command::Runner(_)) {
+        data_dir::make_private();
+    }
     match cli.command {
         Command::Version => {
             println(concat!("stator-node ", env!("CARGO_PKG_VERSION")));
@@ -147,6 +165,7 @@ pub fn run(cli: Cli) -> ExitCode {
         Command::Dev(options) => end(options.log_format, false, || dev(&options)),
         Command::Serve(options) => end(options.log_format, true, || member::serve(&options)),
         Command::Sidecar(options) => end(options.log_format, false, || sidecar::run(&options)),
+        Command::Runner(options) => end(options.log_format, false, || runner::run(&options)),
         Command::Admin(options) => admin_command::run(&options),
         Command::Recover(options) => recover::run(&options),
     }

@@ -57,6 +57,7 @@ mod tests {
             Command::Dev(_)
             | Command::Serve(_)
             | Command::Sidecar(_)
+            | Command::Runner(_)
             | Command::Recover(_)
             | Command::Version => {
                 panic!("not admin")
