@@ -1,11 +1,13 @@
-//! Makes `Table` and `Trigger` manifests of the definitions that teams have: CloudFormation, SAM and CDK templates, objects of ACK, the JSON of
+//! Makes `Table` and `Trigger` manifests, and runners for images of Lambda, of the definitions that teams have: CloudFormation, SAM and CDK templates, objects of ACK, the JSON of
 //! CreateTable and DescribeTable, and models of NoSQL Workbench.
 //!
 //! A file becomes a tree that knows its lines. Each format is rearranged into the form of a spec, which is then checked as a node would check
 //! it. Nothing here does I/O. A manifest is either complete or left out with a [`Remark`].
 
+mod function;
 mod intrinsics;
 mod parse;
+mod runner;
 mod shape;
 mod table;
 mod template;
@@ -17,8 +19,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::Serialize;
-use stator_admin::TableSpec;
 use stator_admin::api::trigger::TriggerSpec;
+use stator_admin::{API_VERSION, TableSpec};
 
 use self::tree::Node;
 
@@ -52,6 +54,8 @@ pub struct Metadata {
 enum Spec {
     Table(Box<TableSpec>),
     Trigger(Box<TriggerSpec>),
+    Deployment(serde_json::Value),
+    Service(serde_json::Value),
 }
 
 /// Something that the user should know about a place in a file.
@@ -89,6 +93,9 @@ pub struct Conversion {
     namespace: Option<String>,
     #[serde(skip)]
     names: BTreeSet<(&'static str, Option<String>, String)>,
+    /// The functions of this file that have got a runner, and whether that was written.
+    #[serde(skip)]
+    runners: BTreeMap<String, bool>,
 }
 
 /// Values for the names that a template refers to.
@@ -98,6 +105,7 @@ impl Conversion {
     /// Adds what a file defines.
     pub fn read(&mut self, file: &str, bytes: &[u8], parameters: &Parameters) {
         file.clone_into(&mut self.file);
+        self.runners.clear();
         let before = self.manifests.len() + self.problems.len();
         match parse::documents(bytes) {
             Ok(documents) => documents.into_iter().for_each(|it| self.document(it, parameters)),
@@ -142,9 +150,11 @@ impl Conversion {
     }
 
     fn add(&mut self, line: usize, name: &str, spec: Spec) {
-        let kind = match spec {
-            Spec::Table(_) => "Table",
-            Spec::Trigger(_) => "Trigger",
+        let (api_version, kind) = match spec {
+            Spec::Table(_) => (API_VERSION, "Table"),
+            Spec::Trigger(_) => (API_VERSION, "Trigger"),
+            Spec::Deployment(_) => ("apps/v1", "Deployment"),
+            Spec::Service(_) => ("v1", "Service"),
         };
         let (name, namespace) = (object_name(name), self.namespace.clone());
         if !self.names.insert((kind, namespace.clone(), name.clone())) {
@@ -156,12 +166,7 @@ impl Conversion {
             );
         }
         let metadata = Metadata { name, namespace, annotations: BTreeMap::new() };
-        self.manifests.push(Manifest {
-            api_version: stator_admin::API_VERSION,
-            kind,
-            metadata,
-            spec,
-        });
+        self.manifests.push(Manifest { api_version, kind, metadata, spec });
     }
 
     fn problem(&mut self, line: usize, text: impl Into<String>) {

@@ -88,6 +88,48 @@ fn a_global_table_of_cdk_takes_the_replica_of_the_region() {
     assert!(lines(&conversion.notes).contains("file:16: Replicas does not carry over"));
 }
 
+const IMAGE: &str = "
+Globals:
+  Function: {Timeout: 300, Environment: {Variables: {LEVEL: info, TABLE: none}}}
+Resources:
+  Orders: {Type: AWS::Serverless::SimpleTable, Properties: {TableName: orders}}
+  Ship:
+    Type: AWS::Serverless::Function
+    Properties:
+      PackageType: Image
+      ReservedConcurrentExecutions: 7
+      Environment: {Variables: {TABLE: !Ref Orders, PRICE: $(NET)}}
+      Events:
+        One: {Type: DynamoDB, Properties: {Stream: !GetAtt Orders.StreamArn, StartingPosition: LATEST}}
+        Two: {Type: DynamoDB, Properties: {Stream: !GetAtt Orders.StreamArn, StartingPosition: LATEST}}
+";
+
+#[test]
+fn a_function_with_an_image_gets_one_runner_and_keeps_its_timeout() {
+    let unknown = convert(IMAGE, "");
+    let problems = lines(&unknown.problems);
+    assert!(
+        problems.contains("Ship.ImageUri=") && problems.contains("Ship.Command="),
+        "{problems}"
+    );
+    assert_eq!(unknown.manifests.len(), 1);
+
+    let all = manifests(&convert(IMAGE, "Ship.ImageUri=ship:1 Ship.Command=app.handler"));
+    let kinds: Vec<_> = all.as_array().unwrap().iter().map(|it| &it["kind"]).collect();
+    assert_eq!(kinds, ["Table", "Deployment", "Service", "Trigger", "Trigger"]);
+    let target = json!({"http": {"url": "http://ship:8080"}, "secretName": "ship", "timeoutSeconds": 305, "maxConcurrency": 7});
+    assert_eq!(all[4]["spec"]["target"], target);
+    let handler = &all[1]["spec"]["template"]["spec"]["containers"][0];
+    assert!(handler["command"].to_string().ends_with(r#""--timeout","300","--"]"#));
+    assert_eq!(handler["args"], json!(["/lambda-entrypoint.sh", "app.handler"]));
+    let values: Vec<_> =
+        handler["env"].as_array().unwrap()[3..].iter().map(|it| &it["value"]).collect();
+    assert_eq!(values, ["info", "$$(NET)", "orders"]);
+
+    let elsewhere = manifests(&convert(IMAGE, "Ship=http://other"));
+    assert_eq!(elsewhere[1]["spec"]["target"]["timeoutSeconds"], 305);
+}
+
 #[test]
 fn create_table_describe_table_and_ack_give_the_same_spec() {
     let created = format!(r#"{{"TableName": "orders", "BillingMode": "PAY_PER_REQUEST", {KEYS}}}"#);
