@@ -1,4 +1,4 @@
-"""The S3 server of moto, with one bucket, as an object store for tests, and its Kinesis. It verifies signatures.
+"""The S3 server of moto, with one bucket, as an object store for tests, and its queues. It verifies signatures.
 
 It prints its URL. Then it reads one command from each line of standard input, and prints one line for each:
 
@@ -10,6 +10,10 @@ It prints its URL. Then it reads one command from each line of standard input, a
     delete NAME    deletes an object
     stream NAME    makes a stream of Kinesis with two shards, and prints its ARN
     records ARN    prints all records of a stream, shard after shard, as an array of JSON
+    queue NAME     makes a queue of SQS, and prints its ARN. With .fifo it is such a one
+    topic NAME     makes a topic of SNS that feeds a queue of the same name, and prints its ARN
+    bus NAME       the same for a bus of EventBridge, whose rule takes the events of Stator
+    messages NAME  prints the bodies of the messages that a queue has got since the last look, as an array of JSON
 """
 
 import json
@@ -25,26 +29,28 @@ os.environ["INITIAL_NO_AUTH_ACTION_COUNT"] = "3"
 import boto3
 from moto.kinesis.models import Shard
 from moto.server import ThreadedMotoServer
+from moto.sqs.models import SQSBackend, sqs_backends
 
 BUCKET = "archive"
 PAGE_RECORDS = 1_000
 EVERYTHING = {"Effect": "Allow", "Action": "*", "Resource": "*"}
 
-SHARDS = threading.Lock()
+SHARDS = threading.RLock()
 
 
 def one_at_a_time(method):
-    """The shards of moto lose records that come at the same time."""
+    """The shards and queues of moto lose records that come at the same time."""
 
-    def locked(*arguments):
+    def locked(*arguments, **named):
         with SHARDS:
-            return method(*arguments)
+            return method(*arguments, **named)
 
     return locked
 
 
 Shard.put_record = one_at_a_time(Shard.put_record)
 Shard.get_records = one_at_a_time(Shard.get_records)
+SQSBackend.send_message = one_at_a_time(SQSBackend.send_message)
 
 
 class Store:
@@ -59,6 +65,7 @@ class Store:
         own = self.key().split()
         self.iam, self.s3 = self._client("iam", *own), self._client("s3", *own)
         self.kinesis = self._client("kinesis", *own)
+        self.own, self.seen = own, {}
         self.s3.create_bucket(Bucket=BUCKET)
 
     def _client(self, service, key, secret):
@@ -123,6 +130,40 @@ class Store:
                 found += [json.loads(record["Data"]) for record in page["Records"]]
                 position, count = page["NextShardIterator"], len(page["Records"])
         return json.dumps(found)
+
+    def queue(self, name):
+        sqs = self._client("sqs", *self.own)
+        url = sqs.create_queue(QueueName=name, Attributes=fifo(name, "FifoQueue"))["QueueUrl"]
+        found = sqs.get_queue_attributes(QueueUrl=url, AttributeNames=["QueueArn"])
+        return found["Attributes"]["QueueArn"]
+
+    def topic(self, name):
+        sns = self._client("sns", *self.own)
+        arn = sns.create_topic(Name=name, Attributes=fifo(name, "FifoTopic"))["TopicArn"]
+        raw = {"RawMessageDelivery": "true"}
+        sns.subscribe(TopicArn=arn, Protocol="sqs", Endpoint=self.queue(name), Attributes=raw)
+        return arn
+
+    def bus(self, name):
+        events = self._client("events", *self.own)
+        arn = events.create_event_bus(Name=name)["EventBusArn"]
+        pattern = json.dumps({"source": ["dev.stator"], "detail-type": ["dev.stator.change"]})
+        events.put_rule(Name="all", EventBusName=name, EventPattern=pattern)
+        queue = {"Id": "queue", "Arn": self.queue(name)}
+        events.put_targets(Rule="all", EventBusName=name, Targets=[queue])
+        return arn
+
+    def messages(self, name):
+        # From its memory: ReceiveMessage gives ten at a time, and a test looks often.
+        with SHARDS:
+            queue = sqs_backends["123456789012"]["us-east-1"].queues[name]
+            new = queue._messages[self.seen.get(name, 0) :]
+            self.seen[name] = len(queue._messages)
+        return json.dumps([json.loads(message.body) for message in new])
+
+
+def fifo(name, attribute):
+    return {attribute: "true"} if name.endswith(".fifo") else {}
 
 
 def main():

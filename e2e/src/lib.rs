@@ -27,6 +27,7 @@ pub mod random;
 pub mod read_paths;
 pub mod regions;
 pub mod run;
+pub mod runner;
 pub mod scripted;
 pub mod site;
 mod slot;

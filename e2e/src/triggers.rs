@@ -35,13 +35,25 @@ const WRITE_EVERY: Duration = Duration::from_millis(20);
 const BETWEEN: u64 = 60;
 
 /// Where each counter stands.
-type Counters = BTreeMap<String, u64>;
+pub type Counters = BTreeMap<String, u64>;
 
-/// Makes the table, with a stream of both images.
-pub async fn make_table(client: &Client) {
+/// The stream of the table.
+///
+/// # Panics
+/// Never: it is complete.
+pub fn both_images() -> StreamSpecification {
     let stream = StreamSpecification::builder().stream_enabled(true);
-    let stream = stream.stream_view_type(StreamViewType::NewAndOldImages).build().ok();
-    let request = client.create_table().table_name(TABLE).attribute_definitions(PK.definition());
+    stream.stream_view_type(StreamViewType::NewAndOldImages).build().expect("it is complete")
+}
+
+/// Makes the table.
+pub async fn make_table(client: &Client) {
+    make_table_named(client, TABLE, Some(both_images())).await;
+}
+
+/// Makes another like it.
+pub async fn make_table_named(client: &Client, name: &str, stream: Option<StreamSpecification>) {
+    let request = client.create_table().table_name(name).attribute_definitions(PK.definition());
     let request = request.key_schema(PK.element(KeyType::Hash)).set_stream_specification(stream);
     set_up_table(client, request.billing_mode(BillingMode::PayPerRequest)).await;
 }
@@ -78,6 +90,16 @@ pub fn manifests(file: &Path, settings: &Value, secret: &Value) {
     std::fs::write(file, format!("{secret}\n---\n{trigger}\n")).expect("there is room");
 }
 
+/// Three nodes with the table, and a trigger with these settings that works.
+pub async fn cluster_with_trigger(settings: &Value, secret: &Value) -> Cluster {
+    let mut cluster = Cluster::start(3).await;
+    make_table(&cluster.retrying_client()).await;
+    let file = cluster.site(0).path().join("trigger.yaml");
+    manifests(&file, settings, secret);
+    cluster.admin(0, &format!("trigger apply {}", file.display())).await;
+    cluster
+}
+
 /// What a trigger calls.
 pub trait Target {
     /// All records that it has taken. Those of one item are in the order in which they came.
@@ -107,7 +129,8 @@ fn replay(records: &[Value]) -> Counters {
     ids.into_iter().map(|(key, ids)| (key, ids.len() as u64)).collect()
 }
 
-async fn stored(client: &Client) -> Option<Counters> {
+/// Where the counters stand in the table.
+pub async fn stored(client: &Client) -> Option<Counters> {
     let pages = client.scan().table_name(TABLE).consistent_read(true).into_paginator();
     let items: Vec<_> = pages.items().send().try_collect().await.ok()?;
     let counter = |item: &HashMap<String, AttributeValue>| {

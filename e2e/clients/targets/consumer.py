@@ -21,6 +21,9 @@ def main(broker: str, topic: str, path: str) -> None:
             message = consumer.poll(1)
             if message is None or message.error():
                 continue
+            if message.value() is None:
+                file.write(b'{"tombstone": %s}\n' % message.key())
+                continue
             record = json.loads(message.value())
             assert json.loads(message.key()) == record["dynamodb"]["Keys"]
             assert message.headers() == [("eventID", record["eventID"].encode())]

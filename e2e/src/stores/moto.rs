@@ -1,4 +1,4 @@
-//! The S3 and the Kinesis of moto, run by `e2e/clients/moto_s3.py`.
+//! The S3, the Kinesis and the queues of moto, run by `e2e/clients/moto_s3.py`.
 
 use std::collections::BTreeMap;
 use std::fs;

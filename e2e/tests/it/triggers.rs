@@ -1,6 +1,12 @@
-//! Triggers call a service over HTTP, and Kinesis. `e2e/tests/targets` has the other targets.
+//! Triggers call a service over HTTP, and the targets of the modules here. `e2e/tests/targets` has those that need more installed.
 
 mod kinesis;
+mod lives;
+mod load;
+mod queues;
+mod quotas;
+mod runner;
+mod status;
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -9,20 +15,22 @@ use std::sync::{Arc, Mutex};
 use aws_sdk_dynamodb::primitives::DateTimeFormat;
 use reqwest::Method;
 use serde_json::{Value, json};
+use stator_e2e::client::until_gone;
 use stator_e2e::cluster::{Cluster, free_addresses};
 use stator_e2e::run::cases;
 use stator_e2e::scripted::Scripted;
-use stator_e2e::site::Site;
+use stator_e2e::site::{Site, binary};
 use stator_e2e::stores::{Database, next_second};
 use stator_e2e::triggers::{
-    LIMIT, NAME, SECRET, Target, assert_delivered_through_faults, change, count_up, make_table,
-    manifests,
+    LIMIT, NAME, SECRET, TABLE, Target, assert_delivered_through_faults, change, count_up,
+    make_table, manifests,
 };
 use stator_e2e::wait::{eventually, until_ok};
+use tokio::process::Command;
 
 use crate::tour::run_drill_with_own_nodes;
 
-/// The key of the item that a [`Service`] fails on, until it is mended.
+/// How the keys begin that a [`Service`] fails on, until it is mended.
 const POISON: &str = "poison";
 
 /// A service that keeps the records of the calls that it takes.
@@ -51,7 +59,7 @@ impl Service {
             if shared.is_away.load(Ordering::SeqCst) {
                 return (503, String::new());
             }
-            if records.iter().any(|it| change(it).0 == POISON)
+            if records.iter().any(|it| change(it).0.starts_with(POISON))
                 && !shared.is_mended.load(Ordering::SeqCst)
             {
                 return (500, String::new());
@@ -130,6 +138,28 @@ impl Dev {
         answer.expect("it answers").status().is_success()
     }
 
+    /// Returns whether a command of `admin trigger` succeeds, and all that it prints.
+    async fn run(&self, command: &str) -> (bool, String) {
+        let mut admin = Command::new(binary());
+        admin
+            .args(["admin", "--address", self.0.admin_address(), "trigger"])
+            .args(command.split(' '));
+        let output = admin.output().await.expect("it is built");
+        (
+            output.status.success(),
+            String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into(),
+        )
+    }
+
+    async fn delete_table(&self) {
+        self.0.client.delete_table().table_name(TABLE).send().await.expect("it can be deleted");
+        until_gone(&self.0.client, TABLE).await;
+    }
+
+    async fn restart(self) -> Self {
+        Self(Database::on(self.0.stop().await).await)
+    }
+
     async fn write(&self, keys: &str) {
         for key in keys.split(' ') {
             assert!(count_up(&self.0.client, key).await);
@@ -170,7 +200,7 @@ async fn a_trigger_filters_pauses_replays_and_outlives_its_process() {
     dev.write("b c").await;
     dev.until_listed(|it| it["state"] == "Disabled" && it["lagMillis"].as_u64() > Some(1_000))
         .await;
-    let dev = Dev(Database::on(dev.0.stop().await).await);
+    let dev = dev.restart().await;
     service.until("").await;
     assert!(dev.0.admin(&format!("trigger resume {NAME}")).await.0);
     service.until("b1 c1").await;
@@ -195,7 +225,7 @@ async fn a_released_trigger_keeps_its_position_and_gives_way_to_others() {
     dev.apply(&settings, &json!({})).await;
     let first = release(&dev).await;
     dev.write("a b").await;
-    let dev = Dev(Database::on(dev.0.stop().await).await);
+    let dev = dev.restart().await;
     assert_eq!(release(&dev).await["released"], first["released"]);
     service.until("").await;
     assert!(dev.apply(&settings, &json!({})).await.1["released"].is_null());
@@ -288,6 +318,10 @@ async fn a_wrong_target_is_shown_and_costs_no_record() {
         !is_well && trigger["lastError"].to_string().contains("it is not reached"),
         "{trigger}"
     );
+    dev.until_listed(|it| it["lastError"].to_string().contains("it is not reached")).await;
+    let (is_well, trigger) =
+        dev.apply(&to(format!("https://{}", dev.0.admin_address())), &secret).await;
+    assert!(!is_well, "that port has no TLS: {trigger}");
     dev.write("a").await;
 
     let moved = Scripted::start(|_| (307, String::new())).await;

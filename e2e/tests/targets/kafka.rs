@@ -1,4 +1,4 @@
-//! A broker that is its own controller. Triggers reach it with TLS and SASL, the test without.
+//! A broker that is its own controller. Triggers reach it with TLS, and SASL or a certificate, the test without.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -75,8 +75,9 @@ impl Broker {
         let scram = "org.apache.kafka.common.security.scram.ScramLoginModule required;";
         let properties = format!(
             "process.roles=broker,controller\nnode.id=1\nlog.dirs=data\ncontroller.quorum.voters=1@{host}:9093
-             listeners=PLAINTEXT://{host}:9092,CONTROLLER://{host}:9093,SASL_SSL://{host}:9094\ncontroller.listener.names=CONTROLLER
-             listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL
+             listeners=PLAINTEXT://{host}:9092,CONTROLLER://{host}:9093,SASL_SSL://{host}:9094,SSL://{host}:9095\ncontroller.listener.names=CONTROLLER
+             listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL,SSL:SSL
+             listener.name.ssl.ssl.client.auth=required\nssl.truststore.type=PEM\nssl.truststore.location=ca.crt
              ssl.keystore.type=PEM\nssl.keystore.location=broker.pem\nsasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
              listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_stator=\"{PASSWORD}\";
              listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config={scram}\nlistener.name.sasl_ssl.scram-sha-512.sasl.jaas.config={scram}
@@ -181,4 +182,43 @@ async fn a_topic_gets_every_change_in_order() {
         .await;
     }
     assert_delivered_through_faults(&mut cluster, &mut broker, cases(2), "kafka").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_client_with_a_certificate_sends_compressed_messages_and_tombstones() {
+    let (mut cluster, mut broker) = tokio::join!(cluster(), Broker::new());
+    let (client, own) = (cluster.retrying_client(), tempfile::tempdir().expect("there is room"));
+    broker.authority.issue("kafka", "stator", broker.host, own.path());
+    let file = |name| fs::read_to_string(own.path().join(name)).expect("it is written");
+    let identity = json!({"tls.crt": file("tls.crt"), "tls.key": file("tls.key")});
+    let kafka = json!({"brokers": [format!("{}:9095", broker.host)], "topic": TOPIC, "tls": true, "tombstones": true});
+    let mut settings = json!({"target": {"kafka": kafka, "caCertificate": broker.authority.pem()}});
+    apply(&mut cluster, &settings, &json!({})).await.expect_err("it has no certificate");
+    settings["target"]["secretName"] = json!(SECRET);
+    for codec in ["gzip", "snappy", "lz4", "zstd"] {
+        settings["target"]["kafka"]["compression"] = json!(codec);
+        apply(&mut cluster, &settings, &identity).await.expect("it works");
+        let key = AttributeValue::S(codec.to_owned());
+        // In JSON it has 1.2 MB, which the topic takes only compressed.
+        let text = AttributeValue::S("\u{1}".repeat(200_000));
+        client
+            .put_item()
+            .table_name(TABLE)
+            .item("pk", key.clone())
+            .item("text", text)
+            .send()
+            .await
+            .expect("it fits");
+        client.delete_item().table_name(TABLE).key("pk", key).send().await.expect("it is there");
+        let key = json!({"pk": {"S": codec}});
+        until_ok(LIMIT, async || {
+            let records = broker.records().await;
+            let put = records.iter().position(|it| it["dynamodb"]["Keys"] == key);
+            let tombstone = records.iter().position(|it| it["tombstone"] == key);
+            (put.is_some() && put < tombstone)
+                .then_some(())
+                .ok_or_else(|| format!("{codec}: {put:?}, {tombstone:?}"))
+        })
+        .await;
+    }
 }

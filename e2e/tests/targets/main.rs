@@ -1,8 +1,11 @@
-//! Triggers call Lambda's emulator, a broker of Kafka, and a service that uses the libraries of Standard Webhooks and CloudEvents.
+//! Triggers call Lambda's emulator, AWS's runtime clients in runners, a broker of Kafka, a folder that DuckDB reads, and a service
+//! that uses the libraries of Standard Webhooks and CloudEvents.
 //! `make check` leaves them out, for all of that has to be installed first: `.ci/accept targets` does that.
 
+mod files;
 mod kafka;
 mod lambda;
+mod runner;
 mod webhook;
 
 use std::path::{Path, PathBuf};

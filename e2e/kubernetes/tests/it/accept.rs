@@ -20,6 +20,7 @@ mod prometheus;
 mod regions;
 mod released;
 mod rollout;
+mod runners;
 mod scaling;
 mod settings;
 mod sidecars;

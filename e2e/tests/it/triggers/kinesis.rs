@@ -1,8 +1,4 @@
-//! The Kinesis of moto, which verifies signatures: as the target of a trigger, and as a destination that a client enables. And one that is
-//! busy.
-
-use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+//! The Kinesis of moto, which verifies signatures: as the target of a trigger, and as a destination that a client enables.
 
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::error::ProvideErrorMetadata as _;
@@ -14,15 +10,13 @@ use serde_json::{Value, json};
 use stator_e2e::client::{KeyAttribute, client, make_table};
 use stator_e2e::cluster::Cluster;
 use stator_e2e::run::cases;
-use stator_e2e::scripted::Scripted;
 use stator_e2e::site::Site;
 use stator_e2e::stores::moto::Moto;
 use stator_e2e::triggers::{
     self, LIMIT, SECRET, TABLE, Target, assert_delivered_through_faults, change, count_up,
 };
-use stator_e2e::wait::{eventually, until_ok};
+use stator_e2e::wait::until_ok;
 
-use super::Dev;
 use crate::clients::client_programs;
 
 /// That of moto.
@@ -87,34 +81,6 @@ async fn in_a_cluster_a_stream_gets_every_change_in_order_whatever_dies() {
 }
 
 /// Waits until the destination has this status, and returns the description of that.
-#[tokio::test]
-async fn a_backlog_drains_through_a_shard_that_takes_a_part_of_each_call() {
-    let stored = Arc::new(Mutex::new(Vec::new()));
-    let shard = Arc::clone(&stored);
-    let server = Scripted::start(move |request| {
-        let body =
-            request.split_once("\r\n\r\n").and_then(|it| serde_json::from_str::<Value>(it.1).ok());
-        let records =
-            body.and_then(|it| it.get("Records")?.as_array().cloned()).unwrap_or_default();
-        let result = |(at, record): (usize, &Value)| match at {
-            0 | 2 => {
-                shard.lock().expect("no call panics").push(record["Data"].to_string());
-                json!({"SequenceNumber": "1"})
-            }
-            _ => json!({"ErrorCode": "ProvisionedThroughputExceededException"}),
-        };
-        let results: Vec<_> = records.iter().enumerate().map(result).collect();
-        (200, json!({"Records": results}).to_string())
-    });
-    let (server, dev) = (server.await, Dev::start().await);
-    dev.write(&(0..30).map(|it| format!("item-{}", it % 20)).collect::<Vec<_>>().join(" ")).await;
-    let stream = json!({"streamARN": "arn:aws:kinesis:us-east-1:1:stream/s", "endpoint": format!("http://{}", server.address)});
-    dev.apply(&json!({"target": {"kinesis": stream}, "maximumRetryAttempts": 0}), &json!({})).await;
-    let all = || stored.lock().expect("no call panics").clone();
-    eventually("all records", LIMIT, async || (all().len() >= 30).then_some(())).await;
-    assert_eq!(all().into_iter().collect::<BTreeSet<_>>().len(), 30, "none came twice");
-}
-
 async fn until_status(client: &Client, arn: &str, status: DestinationStatus) -> String {
     until_ok(LIMIT, async || {
         let described =

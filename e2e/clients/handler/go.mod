@@ -1,0 +1,5 @@
+module stator/e2e/clients/handler
+
+go 1.26
+
+require github.com/aws/aws-lambda-go v1.55.1
