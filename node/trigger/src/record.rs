@@ -1,5 +1,7 @@
 //! A change, as a target gets it.
 
+use std::time::Duration;
+
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
 use bytes::Bytes;
@@ -86,10 +88,11 @@ impl Record {
         record.as_object_mut()?.insert("statorDelivery".to_owned(), "RESEND".into());
         let text = |path| record.pointer(path)?.as_str();
         let at = Timestamp::of_sequence_number(text("/dynamodb/SequenceNumber")?)?;
-        let second =
-            record.pointer("/dynamodb/ApproximateCreationDateTime").and_then(Value::as_u64);
+        let seconds =
+            record.pointer("/dynamodb/ApproximateCreationDateTime").and_then(Value::as_f64);
         let loaded =
-            second.filter(|_| at.is_loaded()).map(|it| UnixMillis(it.saturating_mul(1_000)));
+            seconds.filter(|_| at.is_loaded()).and_then(|it| Duration::try_from_secs_f64(it).ok());
+        let loaded = loaded.map(|time| UnixMillis(time.as_secs().saturating_mul(1_000)));
         Some(Self {
             id: u128::from_str_radix(text("/eventID")?, 16).ok()?,
             at,
@@ -147,6 +150,14 @@ pub(crate) mod tests {
             json: json.to_string().into(),
             shard: Timestamp::ZERO,
         }
+    }
+
+    #[test]
+    fn a_loaded_item_that_is_sent_again_keeps_the_time_of_its_load() {
+        let number = Timestamp::of_loaded(7).sequence_number();
+        let change = json!({"Keys": {}, "SequenceNumber": number, "ApproximateCreationDateTime": 1_700_000_000.0});
+        let record = Record::resent(json!({"eventID": "1", "dynamodb": change})).unwrap();
+        assert_eq!(record.time, UnixMillis(1_700_000_000_000));
     }
 
     #[test]

@@ -19,7 +19,7 @@ use crate::base::consumer::Waiter;
 
 /// Bytes of one read for each lane, about.
 const READ_BYTES: usize = 4 << 20;
-/// The least time between two reads on a busy node, which so collects more records for a call.
+/// How long a busy node waits before it reads on.
 const BUSY_PAUSE: Duration = Duration::from_millis(3);
 
 /// Goes on from what the partition has stored, for as long as the task is wanted.
@@ -117,8 +117,8 @@ impl<E: Environment> Run<'_, E> {
         self.follower.passed(Fate::Filtered, count - records.len());
         self.backlog.add(records, until, env.now());
         self.read_all_of = (!is_cut).then_some(applied);
-        if !is_cut && count > 0 && env.is_busy() {
-            self.next_read = env.now() + BUSY_PAUSE;
+        if count > 0 {
+            self.give_way();
         }
         self.show();
         Some(())
@@ -126,7 +126,16 @@ impl<E: Environment> Run<'_, E> {
 
     fn done(&mut self, lane: usize) {
         self.backlog.done(lane);
+        self.give_way();
         self.show();
+    }
+
+    /// A busy node that has caught up collects more records for the next call.
+    fn give_way(&mut self) {
+        let env = self.follower.env;
+        if self.read_all_of.is_some() && env.is_busy() {
+            self.next_read = env.now() + BUSY_PAUSE;
+        }
     }
 
     fn show(&mut self) {

@@ -39,7 +39,7 @@ pub(super) fn run(options: &cli::Runner) -> Result<(), StartError> {
         let unbound = |source| StartError::bind("--listen", options.listen, source);
         let listener = TcpListener::bind(options.listen).await.map_err(unbound)?;
         let address = listener.local_addr().map_err(unbound)?;
-        tracing::info!(version = env!("CARGO_PKG_VERSION"), %address, options.processes, "serving");
+        tracing::info!(version = env!("CARGO_PKG_VERSION"), %address, processes = options.processes, "serving");
         println(&format!("stator-node runner listening on http://{address}"));
         let stop = async {
             let signal = signal.wait().await;
