@@ -13,7 +13,7 @@ It prints its URL. Then it reads one command from each line of standard input, a
     queue NAME     makes a queue of SQS, and prints its ARN. With .fifo it is such a one
     topic NAME     makes a topic of SNS that feeds a queue of the same name, and prints its ARN
     bus NAME       the same for a bus of EventBridge, whose rule takes the events of Stator
-    messages NAME  prints the bodies of the messages that a queue has got since the last look, as an array of JSON
+    messages NAME  takes the messages out of a queue, and prints their bodies as an array of JSON
 """
 
 import json
@@ -65,7 +65,7 @@ class Store:
         own = self.key().split()
         self.iam, self.s3 = self._client("iam", *own), self._client("s3", *own)
         self.kinesis = self._client("kinesis", *own)
-        self.own, self.seen = own, {}
+        self.own = own
         self.s3.create_bucket(Bucket=BUCKET)
 
     def _client(self, service, key, secret):
@@ -157,8 +157,8 @@ class Store:
         # From its memory: ReceiveMessage gives ten at a time, and a test looks often.
         with SHARDS:
             queue = sqs_backends["123456789012"]["us-east-1"].queues[name]
-            new = queue._messages[self.seen.get(name, 0) :]
-            self.seen[name] = len(queue._messages)
+            # They are taken out: moto gets slower with each message that a queue holds.
+            new, queue._messages = queue._messages, []
         return json.dumps([json.loads(message.body) for message in new])
 
 
