@@ -54,7 +54,7 @@ pub struct Settings {
     pub wall: fn() -> UnixMillis,
 }
 
-/// Why a runner has ended before it was told to.
+/// Why a runner has ended without a signal.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The handler cannot be started.
