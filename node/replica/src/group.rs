@@ -23,6 +23,7 @@ mod log;
 mod membership;
 mod nodes;
 mod receive;
+mod renewal;
 mod repair;
 mod restore;
 mod send;
@@ -409,10 +410,13 @@ impl Group {
                 // Followers would learn it with the next heartbeat, and writes wait for the child.
                 self.raft.raft.bcast_append();
             }
-            if let Some(successor) = leadership.due_transfer() {
-                self.raft.transfer_leader(successor.get());
+            let needs_round = leadership.proofs.is_awaited() && leadership.proofs.has_room();
+            match leadership.due_transfer() {
+                Some(successor) if successor == self.replica => self.renew(),
+                Some(successor) => self.raft.transfer_leader(successor.get()),
+                None => {}
             }
-            if leadership.proofs.is_awaited() && leadership.proofs.has_room() {
+            if needs_round {
                 self.wake();
                 self.raft.ping();
             }

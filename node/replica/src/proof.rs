@@ -91,6 +91,11 @@ impl Proofs {
         self.handed_over = true;
     }
 
+    /// Whether that is so.
+    pub(crate) const fn is_handed_over(&self) -> bool {
+        self.handed_over
+    }
+
     /// Begins a round with heartbeats that leave together; `now` is before they leave.
     pub(crate) fn round(&mut self, now: Duration) -> u64 {
         if self.has_room() {

@@ -93,7 +93,8 @@ impl Group {
         let gives_up_snapshots = self.sent_snapshots.give_up_late(now, &mut self.raft);
         let gives_up_transfer =
             self.leadership.as_mut().is_some_and(|it| it.gives_up_transfer(now));
-        has_messages || gives_up_snapshots || gives_up_transfer
+        let renews = self.plan_renewal(now);
+        has_messages || gives_up_snapshots || gives_up_transfer || renews
     }
 
     /// Whether raft would stand for election with this tick, and must not.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use stator_replica::message::Body;
-use stator_replica::{Answer, ELECTION_TIMEOUT, Event, LEASE, NotDone, ReadPoint, TICK};
+use stator_replica::{Answer, ELECTION_TIMEOUT, Event, LEASE, NotDone, ReadPoint, STALENESS, TICK};
 
 use crate::rig::{is_done, is_open};
 use crate::trio::{Frame, Trio};
@@ -296,6 +296,34 @@ fn leadership_is_handed_over_and_the_term_has_no_lease_from_then_on() {
     trio.until("it leads", |trio| trio.members[new].handle("tab").is_serving());
     assert_eq!(trio.roles().0, new);
     trio.until("it has a lease", |trio| may_read(trio, new));
+}
+
+#[test]
+fn a_leader_whose_handover_has_failed_gets_a_lease_again_and_its_follower_answers_reads() {
+    let mut trio = Trio::with_table();
+    let (leader, [successor, follower]) = trio.roles();
+    trio.until("there is a lease", |trio| may_read(trio, leader));
+    let (partition, to) =
+        (trio.members[leader].handle("tab").partition(), trio.members[successor].id);
+    trio.isolate(successor);
+    trio.members[leader].leader_changes.clear();
+    trio.members[leader].core.step(Event::Transfer { partition, to });
+    trio.run();
+    assert_eq!(read_point(&trio, leader), ReadPoint::Unproven);
+    let is_fresh = |trio: &Trio| {
+        trio.members[follower].handle("tab").eventual_read_point(|| trio.time, STALENESS)
+            == ReadPoint::Now
+    };
+    trio.until("the follower has aged", |trio| !is_fresh(trio));
+
+    trio.until("the leader has a lease", |trio| may_read(trio, leader));
+    trio.until("the follower is fresh", is_fresh);
+    let answer = trio.members[leader].put("k", "1");
+    trio.run();
+    assert!(is_done(&answer));
+    (0..50).for_each(|_| trio.tick());
+    let changes = trio.members[leader].leader_changes.iter().filter(|it| it.partition == partition);
+    assert_eq!(changes.map(|change| change.cause.name()).collect::<Vec<_>>(), ["handover"]);
 }
 
 #[test]
