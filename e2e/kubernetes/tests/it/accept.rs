@@ -1,4 +1,4 @@
-//! What may happen to a cluster that lives long. These tests take long as well, so only `.ci/accept kubernetes-long` runs
+//! What may happen to a cluster that lives long. These tests take long as well, so only `.ci/accept` runs
 //! them. Some need hosts that are containers, as those of `make cluster` are.
 
 mod archive;
