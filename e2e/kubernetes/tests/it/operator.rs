@@ -9,9 +9,15 @@ use kube::{Api, ResourceExt};
 use crate::counters::Counters;
 use crate::namespace::Namespace;
 
-/// Deletes the operator's pods and waits until they are gone; their Deployment creates others.
+/// Deletes the operator's pods and waits until they are gone; their Deployment creates others. The leader goes last, so that only one
+/// operator begins to work.
 pub(crate) async fn restart(namespace: &Namespace) {
-    for pod in pods(namespace).await {
+    let mut all = pods(namespace).await;
+    let first = all.first().expect("the chart is installed here");
+    let leases: Api<Lease> = Api::namespaced(namespace.client.clone(), &home(first));
+    let lease = leases.get_opt("stator-operator").await.expect("a Lease can be read");
+    all.sort_by_key(|pod| holder(lease.as_ref()) == pod.metadata.name.as_deref());
+    for pod in all {
         let pods: Api<Pod> = Api::namespaced(namespace.client.clone(), &home(&pod));
         pods.delete_opt(&pod.name_any(), &DeleteParams::default())
             .await
