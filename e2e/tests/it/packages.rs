@@ -76,6 +76,8 @@ async fn install_by_pip(made: &Path, what: &[&str]) -> PathBuf {
     let environment = made.join("environment");
     run(Command::new("python3").args(["-m", "venv", "--clear"]).arg(&environment)).await;
     let mut pip = Command::new(environment.join("bin/pip"));
+    // With this variable, a wheel that is made from sources takes that program instead of building one.
+    pip.env_remove("STATOR_NODE");
     pip.args(["install", "--disable-pip-version-check", "--quiet", "--no-input", "--no-compile"]);
     run(pip.args(what).arg("--constraint").arg(repository().join("e2e/clients/requirements.txt")))
         .await;
