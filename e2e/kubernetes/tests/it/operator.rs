@@ -9,13 +9,14 @@ use kube::{Api, ResourceExt};
 use crate::counters::Counters;
 use crate::namespace::Namespace;
 
+const LEASE: &str = "stator-operator";
+
 /// Deletes the operator's pods and waits until they are gone; their Deployment creates others. The leader goes last, so that only one
 /// operator begins to work.
 pub(crate) async fn restart(namespace: &Namespace) {
     let mut all = pods(namespace).await;
     let first = all.first().expect("the chart is installed here");
-    let leases: Api<Lease> = Api::namespaced(namespace.client.clone(), &home(first));
-    let lease = leases.get_opt("stator-operator").await.expect("a Lease can be read");
+    let lease = leases(namespace, &home(first)).get_opt(LEASE).await.expect("a Lease can be read");
     all.sort_by_key(|pod| holder(lease.as_ref()) == pod.metadata.name.as_deref());
     for pod in all {
         let pods: Api<Pod> = Api::namespaced(namespace.client.clone(), &home(&pod));
@@ -36,8 +37,7 @@ pub(crate) async fn kill(namespace: &Namespace) {
         let home = home(&pod);
         let pods: Api<Pod> = Api::namespaced(namespace.client.clone(), &home);
         pods.delete_opt(&pod.name_any(), &now).await.expect("a pod can be deleted");
-        let leases: Api<Lease> = Api::namespaced(namespace.client.clone(), &home);
-        let freed = leases.delete_opt("stator-operator", &DeleteParams::default()).await;
+        let freed = leases(namespace, &home).delete_opt(LEASE, &DeleteParams::default()).await;
         freed.expect("a Lease can be deleted");
     }
 }
@@ -46,9 +46,8 @@ pub(crate) async fn kill(namespace: &Namespace) {
 pub(crate) async fn leader(namespace: &Namespace) -> Pod {
     let pods = pods(namespace).await;
     let home = pods.first().map(home).expect("the chart is installed here");
-    let leases: Api<Lease> = Api::namespaced(namespace.client.clone(), &home);
     let leads = |lease: Option<&Lease>| holder(lease).is_some();
-    let lease = namespace.until(leases, "an operator works", "stator-operator", leads).await;
+    let lease = namespace.until(leases(namespace, &home), "an operator works", LEASE, leads).await;
     let name = holder(lease.as_ref()).expect("an operator holds it").to_owned();
     let pods: Api<Pod> = Api::namespaced(namespace.client.clone(), &home);
     // It may work before its host has reported that it runs, and its address.
@@ -74,6 +73,10 @@ async fn pods(namespace: &Namespace) -> Vec<Pod> {
 
 fn home(pod: &Pod) -> String {
     pod.namespace().expect("a pod has a namespace")
+}
+
+fn leases(namespace: &Namespace, home: &str) -> Api<Lease> {
+    Api::namespaced(namespace.client.clone(), home)
 }
 
 fn holder(lease: Option<&Lease>) -> Option<&str> {
