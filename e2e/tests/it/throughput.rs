@@ -54,6 +54,18 @@ async fn spend_burst(client: &Client, table: &str) {
     eventually("the burst to be spent", LIMIT, write).await;
 }
 
+/// The units that all nodes have counted.
+async fn consumed(cluster: &Cluster, table: &str, kind: &str) -> f64 {
+    let name = format!(
+        r#"stator_capacity_consumed_units_total{{index="",kind="{kind}",table="{table}"}}"#
+    );
+    let mut sum = 0.0;
+    for at in 0..cluster.size() {
+        sum += cluster.metric(at, &name).await;
+    }
+    sum
+}
+
 fn reasons(reason: &str, resource: &str) -> Value {
     let resource = format!("arn:aws:dynamodb:us-east-1:000000000000:table/{resource}");
     json!([{"reason": reason, "resource": resource}])
@@ -110,18 +122,12 @@ async fn a_table_in_debt_refuses_with_its_reason_and_batches_return_what_was_ref
     .await;
     make_table(&client, "free", PK, Some(SK)).await;
     let key = || HashMap::from([PK, SK].map(|it| (it.name.to_owned(), number(0))));
-    let get = async || {
+    let get = async |client: &Client| {
         client.get_item().table_name("few").set_key(Some(key())).consistent_read(true).send().await
     };
     // Each of these takes the burst, and the units of more than a minute.
     for table in ["few", "capped", "free"] {
         put(&client, table, (0, 0), 390).send().await.unwrap();
-    }
-    // Any replica may answer a batch, and a debt stays at the node that has made it.
-    for client in cluster.clients_without_retries() {
-        let get = async || client.get_item().table_name("few").set_key(Some(key())).send().await;
-        eventually("a node to read the item", LIMIT, async || get().await.ok()?.item).await;
-        eventually("its reads to take as much", LIMIT, async || refusal(get().await)).await;
     }
 
     let provisioned = |reason| {
@@ -144,19 +150,34 @@ async fn a_table_in_debt_refuses_with_its_reason_and_batches_return_what_was_ref
     for client in cluster.clients_without_retries() {
         assert_eq!(refusal(put(&client, "few", (1, 1), 1).send().await).as_ref(), Some(&write));
         assert_eq!(refusal(put(&client, "capped", (1, 1), 1).send().await).as_ref(), Some(&capped));
-        assert_eq!(refusal(get().await).as_ref(), Some(&read));
     }
 
+    // Any replica may answer a read, and a debt stays at the node that has made it. So a read is
+    // repeated until it is refused: if it is served, it puts its node in debt.
+    let began = Instant::now();
+    for client in cluster.clients_without_retries() {
+        let refused = async || refusal(get(&client).await);
+        assert_eq!(eventually("a refused GetItem", LIMIT, refused).await, read);
+    }
     let keys = KeysAndAttributes::builder().keys(key()).consistent_read(true).build().unwrap();
     let gets = client.batch_get_item().request_items("few", keys.clone());
-    assert_eq!(refusal(gets.clone().send().await), Some(read));
+    let refused = async || refusal(gets.clone().send().await);
+    assert_eq!(eventually("a refused batch", LIMIT, refused).await, read);
     // The SDK sends the tables in any order.
     for _ in 0..8 {
-        let gets = client.batch_get_item().request_items("few", keys.clone());
-        let reply = gets.request_items("free", keys.clone()).send().await.unwrap();
-        assert_eq!(reply.responses.unwrap()["free"].len(), 1);
-        assert_eq!(reply.unprocessed_keys, Some([("few".to_owned(), keys.clone())].into()));
+        let unprocessed = eventually("a batch that is refused in part", LIMIT, async || {
+            let gets = client.batch_get_item().request_items("few", keys.clone());
+            let reply = gets.request_items("free", keys.clone()).send().await.unwrap();
+            let found = reply.responses.unwrap();
+            assert_eq!(found["free"].len(), 1);
+            found.get("few").is_none_or(Vec::is_empty).then_some(reply.unprocessed_keys)
+        });
+        assert_eq!(unprocessed.await, Some([("few".to_owned(), keys.clone())].into()));
     }
+    // Each node overdraws the burst by one read. A unit a second comes from the bank, and from each till that misses it.
+    let served = consumed(&cluster, "few", "read").await;
+    assert!(served <= 300.0 + 3.0 * 98.0 + 4.0 * began.elapsed().as_secs_f64(), "{served} units");
+
     let item = PutRequest::builder().set_item(Some(key())).build().unwrap();
     let writes = vec![WriteRequest::builder().put_request(item).build()];
     let puts = client.batch_write_item().request_items("few", writes.clone());
@@ -171,8 +192,8 @@ async fn a_table_in_debt_refuses_with_its_reason_and_batches_return_what_was_ref
         .send()
         .await
         .unwrap();
-    let found =
-        eventually("the new units", Duration::from_secs(30), async || get().await.ok()).await;
+    let served = async || get(&client).await.ok();
+    let found = eventually("the new units", Duration::from_secs(30), served).await;
     assert!(found.item.unwrap().contains_key("text"), "what was refused was not written");
     cluster.assert_sound();
 }

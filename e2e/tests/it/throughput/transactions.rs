@@ -11,7 +11,7 @@ use stator_e2e::cluster::Cluster;
 use stator_e2e::wait::eventually;
 use stator_e2e::writers::{PK, SK, number, put};
 
-use super::{LIMIT, make, refusal, spend_burst, units};
+use super::{LIMIT, consumed, make, refusal, spend_burst, units};
 
 const THROTTLED: &str = "ProvisionedThroughputExceeded";
 
@@ -34,18 +34,6 @@ fn codes(error: Option<Value>) -> Vec<Value> {
     let reasons = error.as_ref().and_then(|it| it.get("CancellationReasons")?.as_array());
     let reasons = reasons.unwrap_or_else(|| panic!("it was not cancelled: {error:?}"));
     reasons.iter().filter_map(|reason| reason.get("Code").cloned()).collect()
-}
-
-/// The units that all nodes have counted.
-async fn consumed(cluster: &Cluster, table: &str, kind: &str) -> f64 {
-    let name = format!(
-        r#"stator_capacity_consumed_units_total{{index="",kind="{kind}",table="{table}"}}"#
-    );
-    let mut sum = 0.0;
-    for at in 0..cluster.size() {
-        sum += cluster.metric(at, &name).await;
-    }
-    sum
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
