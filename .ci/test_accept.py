@@ -16,6 +16,7 @@ builds.program = { run = "echo build >>$NOTES; cp source program", profile = "pl
 builds.broken = { run = "false" }
 """
 COUNT = "echo evidence: writes=600 ms=$STATOR_SHARD"
+VOID = "void: others took 20.0 % of the cores"
 
 
 class Repository:
@@ -92,6 +93,7 @@ def test_shards_add_up_and_a_page_that_is_edited_fails_the_lint(repository):
         (f"{COUNT}; exit 7", "exit code 7"),
         (f'{COUNT}; echo "  skipped: only root may"', "skipped: only root may"),
         ("echo evidence: writes=1", "it has not printed all its figures"),
+        (f'{COUNT}; echo "figure: [\\"{VOID}\\"]"', VOID),
         (("tail -f /dev/null", {"minutes": 0.01}), "over its time limit"),
         ((COUNT, {"needs": ["broken"]}), "its build `broken`: exit code 1"),
     ],

@@ -27,6 +27,8 @@ AT_ONCE = {"computes": 1, "waits": 2}
 LIMIT_FACTOR = 3
 TIMED_OUT = 124
 SKIPPED = re.compile(r"^\s*(skipped: \D.*)", re.MULTILINE)
+# A benchmark prints this in place of a figure that it could not measure.
+VOID = re.compile(r'^figure: .*?"(void: [^"]*)"', re.MULTILINE)
 FAILED_TEST = re.compile(r"^\s*(?:FAIL|TIMEOUT|SIG\w+) \[.* (\S+)$", re.MULTILINE)
 
 
@@ -64,7 +66,7 @@ def problem(code: int, log: str) -> str:
     if code:
         tests = dict.fromkeys(f"`{test}`" for test in FAILED_TEST.findall(log))
         return ", ".join(tests) or f"exit code {code}"
-    return "; ".join(dict.fromkeys(SKIPPED.findall(log)))
+    return "; ".join(dict.fromkeys(SKIPPED.findall(log) + VOID.findall(log)))
 
 
 def machine() -> str:
