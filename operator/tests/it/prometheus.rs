@@ -1,10 +1,10 @@
-//! A Prometheus 3 reads the metrics of operators and nodes. It is built from its module, see `tests/prometheus`, which takes minutes: so the test
-//! runs only at the counts of `make accept`. A unit test always checks the content type of the answers.
+//! A Prometheus 3 reads the metrics of operators and nodes. `.ci/prometheus` builds it, which takes minutes: so only `make accept` runs
+//! the test. A unit test always checks the content type of the answers.
 
 use std::env;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
@@ -13,19 +13,17 @@ use tokio::time::{interval, timeout};
 
 /// How long Prometheus may take to read everything once.
 const LIMIT: Duration = Duration::from_secs(60);
-const HERE: &str = env!("CARGO_MANIFEST_DIR");
 
 #[tokio::test]
 async fn a_real_prometheus_reads_the_metrics_of_operators_and_nodes() {
-    if !env::var("STATOR_CASES").is_ok_and(|cases| cases != "1") {
+    let Some(program) = env::var_os("STATOR_PROMETHEUS") else {
         println!(
             "skipped: Prometheus takes minutes to build; `.ci/accept properties` runs this test"
         );
         return;
-    }
+    };
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("prometheus");
     std::fs::create_dir_all(&folder).expect("a folder can be made");
-    let program = build(&folder);
 
     // An API server that never answers: operators wait for it, and have metrics meanwhile.
     let silent = TcpListener::bind("127.0.0.1:0").expect("a port is free");
@@ -77,19 +75,6 @@ async fn a_real_prometheus_reads_the_metrics_of_operators_and_nodes() {
     for target in timeout(LIMIT, read).await.expect("Prometheus reads its targets") {
         assert_eq!(target["health"], "up", "{target:#}");
     }
-}
-
-fn build(folder: &Path) -> PathBuf {
-    let program = folder.join("prometheus");
-    let built = Command::new("go")
-        // The configuration lists all targets: no cloud is searched.
-        .args(["build", "-tags=remove_all_sd", "-trimpath", "-buildvcs=false", "-o"])
-        .args([program.as_os_str(), "github.com/prometheus/prometheus/cmd/prometheus".as_ref()])
-        .current_dir(format!("{HERE}/tests/prometheus"))
-        .env("CGO_ENABLED", "0")
-        .status();
-    assert!(built.expect("there is go").success());
-    program
 }
 
 /// A process that ends with the test.
