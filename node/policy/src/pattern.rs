@@ -1,6 +1,7 @@
 //! Texts with wildcards and variables, and ARNs that are made of them.
 
 use std::borrow::Cow;
+use std::iter::once;
 
 use crate::{Context, Key, Malformed};
 
@@ -16,13 +17,19 @@ pub(crate) struct Syntax {
     pub(crate) variables: bool,
 }
 
-#[derive(Debug)]
-pub(crate) struct Pattern(Vec<Piece>);
+#[derive(Debug, Default)]
+pub(crate) struct Pattern {
+    /// What comes before the first variable.
+    head: Vec<Token<'static>>,
+    variables: Vec<Variable>,
+}
 
 #[derive(Debug)]
-enum Piece {
-    Plain(Token<'static>),
-    Variable { key: Key, default: Option<String> },
+struct Variable {
+    key: Key,
+    default: Option<String>,
+    /// What follows, up to the next variable.
+    after: Vec<Token<'static>>,
 }
 
 #[derive(Debug)]
@@ -34,9 +41,19 @@ enum Token<'a> {
     Any,
 }
 
+impl Token<'_> {
+    fn borrowed(&self) -> Token<'_> {
+        match self {
+            Self::Text(text) => Token::Text(Cow::Borrowed(text)),
+            Self::One => Token::One,
+            Self::Any => Token::Any,
+        }
+    }
+}
+
 impl Pattern {
     pub(crate) fn parse(mut text: &str, syntax: Syntax) -> Result<Self, Malformed> {
-        let mut pattern = Self(Vec::new());
+        let mut pattern = Self::default();
         while let Some(next) = text.chars().next() {
             if let Some(rest) = text.strip_prefix("${").filter(|_| syntax.variables) {
                 let unclosed = || Malformed(format!("the variable in {text:?} has no }}"));
@@ -47,8 +64,8 @@ impl Pattern {
             }
             let (character, rest) = text.split_at(next.len_utf8());
             match next {
-                '*' if syntax.wildcards => pattern.0.push(Piece::Plain(Token::Any)),
-                '?' if syntax.wildcards => pattern.0.push(Piece::Plain(Token::One)),
+                '*' if syntax.wildcards => pattern.push_any(),
+                '?' if syntax.wildcards => pattern.last_tokens().push(Token::One),
                 _ => pattern.push_text(character),
             }
             text = rest;
@@ -56,10 +73,23 @@ impl Pattern {
         Ok(pattern)
     }
 
+    fn last_tokens(&mut self) -> &mut Vec<Token<'static>> {
+        self.variables.last_mut().map_or(&mut self.head, |variable| &mut variable.after)
+    }
+
+    /// A run of `*` is one token, so that a match ends with its text, however long the pattern is.
+    fn push_any(&mut self) {
+        let tokens = self.last_tokens();
+        if !matches!(tokens.last(), Some(Token::Any)) {
+            tokens.push(Token::Any);
+        }
+    }
+
     fn push_text(&mut self, more: &str) {
-        match self.0.last_mut() {
-            Some(Piece::Plain(Token::Text(text))) => text.to_mut().push_str(more),
-            Some(_) | None => self.0.push(Piece::Plain(Token::Text(more.to_owned().into()))),
+        let tokens = self.last_tokens();
+        match tokens.last_mut() {
+            Some(Token::Text(text)) => text.to_mut().push_str(more),
+            Some(_) | None => tokens.push(Token::Text(more.to_owned().into())),
         }
     }
 
@@ -77,38 +107,38 @@ impl Pattern {
             inside.map(str::to_owned).ok_or_else(problem)
         };
         let (key, default) = (Key::named(name.trim())?, default.map(unquoted).transpose()?);
-        self.0.push(Piece::Variable { key, default });
+        self.variables.push(Variable { key, default, after: Vec::new() });
         Ok(())
     }
 
     /// Those of its variables.
     pub(crate) fn keys(&self) -> impl Iterator<Item = &Key> {
-        self.0.iter().filter_map(|piece| match piece {
-            Piece::Variable { key, .. } => Some(key),
-            Piece::Plain(_) => None,
-        })
+        self.variables.iter().map(|variable| &variable.key)
     }
 
     /// Whether it matches any text of a shape with [`ANY_NAME`], for some values of its variables.
     fn can_match(&self, shape: &str) -> bool {
         // Most parts of an ARN are one of these.
-        match self.0.as_slice() {
-            [Piece::Plain(Token::Any)] => return true,
-            [Piece::Plain(Token::Text(only))] if !shape.contains(ANY_NAME) => return only == shape,
+        match (self.head.as_slice(), self.variables.as_slice()) {
+            ([Token::Any], []) => return true,
+            ([Token::Text(only)], []) if !shape.contains(ANY_NAME) => return only == shape,
             _ => {}
         }
         let mut places = Places::new(shape);
-        let goes_on = |piece: &Piece| match piece {
-            Piece::Variable { .. } | Piece::Plain(Token::Any) => places.skip_any(),
-            Piece::Plain(Token::One) => places.advance(None),
-            Piece::Plain(Token::Text(text)) => text.chars().all(|next| places.advance(Some(next))),
+        let goes_on = |token: &Token<'_>| match token {
+            Token::Any => places.skip_any(),
+            Token::One => places.advance(None),
+            Token::Text(text) => text.chars().all(|next| places.advance(Some(next))),
         };
-        self.0.iter().all(goes_on) && places.has_end()
+        let variables = self.variables.iter();
+        let rest = variables.flat_map(|variable| once(&Token::Any).chain(&variable.after));
+        self.head.iter().chain(rest).all(goes_on) && places.has_end()
     }
 
     pub(crate) fn matches(&self, text: &str, context: &dyn Context) -> bool {
-        match self.0.as_slice() {
-            [Piece::Plain(Token::Text(only))] => only == text,
+        match (self.head.as_slice(), self.variables.as_slice()) {
+            ([Token::Text(only)], []) => only == text,
+            (tokens, []) => matches(tokens, text),
             _ => self.tokens(context).is_some_and(|tokens| matches(&tokens, text)),
         }
     }
@@ -125,17 +155,14 @@ impl Pattern {
 
     /// `None` if a variable has no value, or several. A value is never a wildcard.
     fn tokens<'a>(&'a self, context: &'a dyn Context) -> Option<Vec<Token<'a>>> {
-        let token = |piece: &'a Piece| match piece {
-            Piece::Plain(Token::Text(text)) => Some(Token::Text(Cow::Borrowed(&**text))),
-            Piece::Plain(Token::One) => Some(Token::One),
-            Piece::Plain(Token::Any) => Some(Token::Any),
-            Piece::Variable { key, default } => {
-                let mut values = context.values(key);
-                let value = values.pop().or_else(|| default.as_deref().map(Cow::Borrowed));
-                value.filter(|_| values.is_empty()).map(Token::Text)
-            }
-        };
-        self.0.iter().map(token).collect()
+        let mut tokens: Vec<Token<'a>> = self.head.iter().map(Token::borrowed).collect();
+        for Variable { key, default, after } in &self.variables {
+            let mut values = context.values(key);
+            let value = values.pop().or_else(|| default.as_deref().map(Cow::Borrowed));
+            tokens.push(Token::Text(value.filter(|_| values.is_empty())?));
+            tokens.extend(after.iter().map(Token::borrowed));
+        }
+        Some(tokens)
     }
 }
 

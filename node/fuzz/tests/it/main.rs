@@ -101,6 +101,24 @@ fn long_lists_of_empty_structures_take_memory_in_proportion_to_their_body() {
 }
 
 #[test]
+fn a_long_pattern_of_a_policy_is_not_copied_for_each_value_of_a_request() {
+    let target = Target::find("policies").expect("it is there");
+    for unit in ["**", "*a", "??"] {
+        let like = format!(r#"{{"dynamodb:Attributes":"{}b"}}"#, unit.repeat(4000));
+        let statement = r#""Effect":"Allow","Action":"*","Resource":"*""#;
+        let statement =
+            format!(r#"{{{statement},"Condition":{{"ForAnyValue:StringLike":{like}}}}}"#);
+        let allocated = |values| {
+            let input =
+                format!("dynamodb:GetItem *{}\n{{\"Statement\":{statement}}}", " a".repeat(values));
+            allocation_counter::measure(|| (target.run)(input.as_bytes())).bytes_total
+        };
+        let (one, many) = (allocated(1), allocated(1000));
+        assert!(many < one + (1 << 20), "{unit}: {one} bytes for one value, {many} for 1,000");
+    }
+}
+
+#[test]
 fn targets_have_names_of_their_own() {
     for target in TARGETS {
         let found = Target::find(target.name).expect("it is there");
