@@ -12,11 +12,6 @@ use crate::Target;
 
 /// How many times the median cost of a byte an input may cost.
 const TIMES_THE_MEDIAN: u64 = 100;
-/// Shorter than this is never slow: a page fault or an interrupt is as long.
-const SLOW: Duration = Duration::from_millis(10);
-/// Nor is this for each byte, where most inputs are refused at their first bytes. YAML that is read to its end
-/// takes a third of it with edges counted.
-const SLOW_BYTE: Duration = Duration::from_micros(4);
 /// Inputs before the median means something.
 const SAMPLES: u64 = 100;
 /// What every input is as expensive as, in bytes: setting up costs the same for the shortest.
@@ -132,8 +127,7 @@ impl Meter {
         }
         let median = self.costs.value_at_quantile(0.5);
         let picoseconds = median.saturating_mul(weight(bytes)).saturating_mul(TIMES_THE_MEDIAN);
-        let each = SLOW_BYTE.saturating_mul(u32::try_from(bytes).unwrap_or(u32::MAX));
-        Duration::from_nanos(picoseconds / 1000).max(SLOW).max(each)
+        Duration::from_nanos(picoseconds / 1000).max(self.target.time.allowed(bytes))
     }
 }
 
@@ -157,11 +151,18 @@ mod tests {
 
     use super::*;
     use crate::seeds::Seeds;
-    use crate::target::Memory;
+    use crate::target::{Memory, READ};
 
     const fn target(run: fn(&[u8])) -> Target {
         let memory = Memory { base: 1024, each: 4 };
-        Target { name: "planted", about: "a planted fault", run, seeds: Seeds::Numbers, memory }
+        Target {
+            name: "planted",
+            about: "a planted fault",
+            run,
+            seeds: Seeds::Numbers,
+            memory,
+            time: READ,
+        }
     }
 
     #[test]
@@ -189,7 +190,7 @@ mod tests {
     fn an_input_that_is_far_slower_than_others_is_a_finding_only_if_time_is_bounded() {
         static SLOW_FOR_ONES: Target = target(|input| {
             // By the clock: how much a processor does in a while is its own affair.
-            let spent = if input.first() == Some(&1) { SLOW * 10 } else { Duration::ZERO };
+            let spent = if input.first() == Some(&1) { READ.least * 10 } else { Duration::ZERO };
             let until = cpu_time() + spent;
             while cpu_time() < until {}
         });

@@ -1,5 +1,7 @@
 //! What can be fuzzed.
 
+use std::time::Duration;
+
 use stator_operation::Kind;
 
 use crate::seeds::Seeds;
@@ -18,6 +20,8 @@ pub struct Target {
     pub seeds: Seeds,
     /// What an input may allocate.
     pub memory: Memory,
+    /// How long an input may take, however fast others are.
+    pub time: Time,
 }
 
 /// Bytes that may be allocated at one time for an input: so many in any case, and so many for each byte.
@@ -35,6 +39,35 @@ impl Memory {
         self.base.saturating_add(self.each.saturating_mul(length as u64))
     }
 }
+
+/// CPU time that is never too much, in a build that counts edges: the larger of these two.
+#[derive(Clone, Copy, Debug)]
+pub struct Time {
+    /// In any case.
+    pub least: Duration,
+    /// For each byte of the input.
+    pub each: Duration,
+}
+
+impl Time {
+    /// What an input of this length may take.
+    pub fn allowed(self, length: usize) -> Duration {
+        self.each.saturating_mul(u32::try_from(length).unwrap_or(u32::MAX)).max(self.least)
+    }
+}
+
+/// A page fault or an interrupt can take the 10 ms. YAML that is read to its end takes a third of the time for a byte.
+pub(crate) const READ: Time =
+    Time { least: Duration::from_millis(10), each: Duration::from_micros(4) };
+
+/// However short a compressed file is, 128 KiB of its text may be read.
+const UNPACKED: Time = Time { least: READ.each.saturating_mul(128 << 10), ..READ };
+
+/// An input of any length chooses an item, values and a condition of 24 KiB.
+const GENERATED: Time = Time { least: READ.each.saturating_mul(24 << 10), ..READ };
+
+/// A document is reviewed several times, and each time its patterns are compared with all actions and all shapes of ARNs.
+const REVIEWED: Time = Time { each: Duration::from_micros(20), ..READ };
 
 const KIB: u64 = 1 << 10;
 const MIB: u64 = 1 << 20;
@@ -59,6 +92,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::requests::control,
         seeds: Seeds::Requests(Kind::Control),
         memory: STRUCTURES,
+        time: READ,
     },
     Target {
         name: "write-requests",
@@ -66,6 +100,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::requests::write,
         seeds: Seeds::Requests(Kind::Write),
         memory: BATCHES,
+        time: READ,
     },
     Target {
         name: "read-requests",
@@ -73,6 +108,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::requests::read,
         seeds: Seeds::Requests(Kind::Read),
         memory: BATCHES,
+        time: READ,
     },
     Target {
         name: "statement-requests",
@@ -80,6 +116,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::requests::statements,
         seeds: Seeds::Requests(Kind::Statement),
         memory: STATEMENTS,
+        time: READ,
     },
     Target {
         name: "statements",
@@ -87,6 +124,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::statements::run,
         seeds: Seeds::Expressions(&["statement"]),
         memory: STATEMENTS,
+        time: READ,
     },
     Target {
         name: "conditions",
@@ -94,6 +132,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::expressions::condition,
         seeds: Seeds::Expressions(&["condition", "filter"]),
         memory: Memory { base: 128 * KIB, each: 128 },
+        time: READ,
     },
     Target {
         name: "key-conditions",
@@ -101,6 +140,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::expressions::key_condition,
         seeds: Seeds::Expressions(&["key_condition"]),
         memory: Memory { base: 128 * KIB, each: 128 },
+        time: READ,
     },
     Target {
         name: "projections",
@@ -108,6 +148,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::expressions::projection,
         seeds: Seeds::Expressions(&["projection"]),
         memory: PATHS,
+        time: READ,
     },
     Target {
         name: "updates",
@@ -115,6 +156,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::expressions::update,
         seeds: Seeds::Expressions(&["update"]),
         memory: PATHS,
+        time: READ,
     },
     Target {
         name: "numbers",
@@ -122,6 +164,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::values::numbers,
         seeds: Seeds::Numbers,
         memory: Memory { base: 4 * KIB, each: 8 },
+        time: READ,
     },
     Target {
         name: "values",
@@ -129,6 +172,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::values::json,
         seeds: Seeds::Items,
         memory: Memory { base: 16 * KIB, each: 128 },
+        time: READ,
     },
     Target {
         name: "stored-items",
@@ -136,6 +180,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::values::stored,
         seeds: Seeds::StoredItems,
         memory: Memory { base: 16 * KIB, each: 128 },
+        time: READ,
     },
     Target {
         name: "store-records",
@@ -143,6 +188,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::records::store,
         seeds: Seeds::StoreRecords,
         memory: Memory { base: 16 * KIB, each: 128 },
+        time: READ,
     },
     Target {
         name: "write-sets",
@@ -150,6 +196,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::records::write_set,
         seeds: Seeds::WriteSets,
         memory: Memory { base: 16 * KIB, each: 128 },
+        time: READ,
     },
     Target {
         name: "catalog",
@@ -157,6 +204,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::records::catalog,
         seeds: Seeds::Catalog,
         memory: Memory { base: 128 * KIB, each: 128 },
+        time: READ,
     },
     Target {
         name: "log",
@@ -164,6 +212,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::log::open,
         seeds: Seeds::Log,
         memory: Memory { base: 4 * MIB, each: 16 * KIB },
+        time: READ,
     },
     Target {
         name: "manifests",
@@ -171,6 +220,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::manifests::read,
         seeds: Seeds::Manifests,
         memory: Memory { base: 256 * KIB, each: 256 },
+        time: READ,
     },
     Target {
         name: "heads",
@@ -178,6 +228,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::heads::watch,
         seeds: Seeds::Heads,
         memory: Memory { base: 16 * KIB, each: 8 },
+        time: READ,
     },
     Target {
         name: "imports",
@@ -185,6 +236,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::imports::read,
         seeds: Seeds::Imports,
         memory: Memory { base: 8 * MIB, each: 128 },
+        time: UNPACKED,
     },
     Target {
         name: "costs",
@@ -192,6 +244,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::costs::condition,
         seeds: Seeds::Costs,
         memory: Memory { base: 4 * MIB, each: 0 },
+        time: GENERATED,
     },
     Target {
         name: "policies",
@@ -199,6 +252,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::policies::decide,
         seeds: Seeds::Policies,
         memory: Memory { base: 256 * KIB, each: 256 },
+        time: REVIEWED,
     },
     Target {
         name: "credentials",
@@ -206,6 +260,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::credentials::assume,
         seeds: Seeds::Credentials,
         memory: Memory { base: 128 * KIB, each: 256 },
+        time: READ,
     },
     Target {
         name: "regions",
@@ -213,6 +268,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::regions::read,
         seeds: Seeds::Regions,
         memory: Memory { base: 256 * KIB, each: 512 },
+        time: READ,
     },
     Target {
         name: "sidecar",
@@ -220,6 +276,7 @@ pub static TARGETS: &[Target] = &[
         run: targets::sidecar::read,
         seeds: Seeds::Sidecar,
         memory: STATEMENTS,
+        time: READ,
     },
 ];
 
