@@ -161,7 +161,7 @@ impl<'i> Known<'i> {
     ) -> bool {
         let are_large = is_large(left) && is_large(right);
         self.answer((Question::Compare(comparator), left, right), are_large, |known| {
-            known.looked_at += if are_large { left.size().min(right.size()) } else { COMPARED };
+            known.looked_at += COMPARED.max(if are_large { common_size(left, right) } else { 0 });
             let ordered = |wanted: fn(Ordering) -> bool| order(left, right).is_some_and(wanted);
             match comparator {
                 Comparator::Equal => left == right,
@@ -177,14 +177,15 @@ impl<'i> Known<'i> {
     fn begins_with(&mut self, value: &AttributeValue, prefix: &AttributeValue) -> bool {
         let are_large = is_large(value) && is_large(prefix);
         self.answer((Question::BeginsWith, value, prefix), are_large, |known| {
-            known.looked_at += if are_large { prefix.size() } else { 0 };
+            known.looked_at += if are_large && is_text(prefix) { prefix.size() } else { 0 };
             begins_with(value, prefix)
         })
     }
 
     fn contains(&mut self, value: &'i AttributeValue, element: &AttributeValue) -> bool {
-        let is_large = is_large(value);
-        let is_text = matches!(value, AttributeValue::S(_) | AttributeValue::B(_));
+        // A map contains nothing, and is not looked at.
+        let is_large = is_large(value) && !matches!(value, AttributeValue::M(_));
+        let is_text = is_text(value);
         self.answer((Question::Contains, value, element), is_large, |known| {
             if is_large
                 && !is_text
@@ -257,6 +258,28 @@ fn is_large(value: &AttributeValue) -> bool {
         | AttributeValue::L(_)
         | AttributeValue::M(_) => true,
         AttributeValue::N(_) | AttributeValue::Bool(_) | AttributeValue::Null => false,
+    }
+}
+
+const fn is_text(value: &AttributeValue) -> bool {
+    matches!(value, AttributeValue::S(_) | AttributeValue::B(_))
+}
+
+/// About how many bytes a comparison looks at. Finding that out takes no longer than the smaller value is large.
+fn common_size(left: &AttributeValue, right: &AttributeValue) -> usize {
+    use AttributeValue::{B, Bs, L, M, N, Ns, S, Ss};
+    let smaller = || left.size().min(right.size());
+    match (left, right) {
+        (S(_), S(_)) | (N(_), N(_)) | (B(_), B(_)) => smaller(),
+        (Ss(_), Ss(_)) | (Ns(_), Ns(_)) | (Bs(_), Bs(_)) if size(left) == size(right) => smaller(),
+        (L(left), L(right)) if left.len() == right.len() => {
+            left.iter().zip(right).map(|(left, right)| 1 + common_size(left, right)).sum()
+        }
+        (M(left), M(right)) if left.len() == right.len() => {
+            let members = left.iter().zip(right.iter());
+            members.map(|((name, left), (_, right))| name.len() + common_size(left, right)).sum()
+        }
+        _ => 0,
     }
 }
 

@@ -216,3 +216,29 @@ fn a_question_that_is_asked_often_is_answered_once() {
     let (all, looked_at) = members.weigh(&item);
     assert!(all && looked_at <= 2 * set.size(), "{looked_at}");
 }
+
+#[test]
+fn a_large_value_is_not_looked_at_if_its_type_or_length_gives_the_answer() {
+    let numbers =
+        |count| (0..count).map(|at: i32| AttributeValue::N(at.to_string().parse().unwrap()));
+    let list = |count| AttributeValue::L(numbers(count).collect());
+    let members = numbers(10_000).enumerate().map(|(at, value)| (at.to_string(), value));
+    let map = AttributeValue::M(AttributeMap::from_pairs(members.collect()).unwrap());
+    let attributes = vec![("list".to_owned(), list(10_000)), ("map".to_owned(), map)];
+    let item = AttributeMap::from_pairs(attributes).unwrap();
+    let equals = |value: AttributeValue| Condition::Compare {
+        left: attribute("list"),
+        comparator: Comparator::Equal,
+        right: Operand::Value(value.into()),
+    };
+    for condition in [
+        Condition::Contains { value: attribute("map"), element: number(1) },
+        Condition::BeginsWith { value: attribute("list"), prefix: attribute("map") },
+        equals(list(9_999)),
+    ] {
+        let (holds, looked_at) = condition.weigh(&item);
+        assert!(!holds && looked_at < 10, "{looked_at}");
+    }
+    let (holds, looked_at) = equals(list(10_000)).weigh(&item);
+    assert!(holds && looked_at > 20_000, "{looked_at}");
+}
