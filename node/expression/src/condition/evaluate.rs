@@ -50,6 +50,7 @@ struct Evaluation<'i> {
 struct Known<'i> {
     answers: BTreeMap<(Question, Place, Place), bool>,
     characters: BTreeMap<Place, usize>,
+    bytes: BTreeMap<Place, usize>,
     /// What is in sets and lists: nothing after the first question about one, an index from the second on.
     elements: BTreeMap<Place, Option<Elements<'i>>>,
     /// Bytes.
@@ -189,9 +190,9 @@ impl<'i> Known<'i> {
         self.answer((Question::Contains, value, element), is_large, |known| {
             if is_large
                 && !is_text
-                && let Some(elements) = known.elements(value)
+                && let Some(is_found) = known.look_up(value, element)
             {
-                return elements.have(element);
+                return is_found;
             }
             if is_large {
                 known.looked_at += value.size() / if is_text { SEARCHED } else { 1 };
@@ -200,19 +201,36 @@ impl<'i> Known<'i> {
         })
     }
 
-    /// What is in a set or a list, if it was asked about before.
-    fn elements(&mut self, of: &'i AttributeValue) -> Option<&Elements<'i>> {
-        match self.elements.entry(ptr::from_ref(of)) {
-            Entry::Vacant(first) => first.insert(None).as_ref(),
-            Entry::Occupied(asked) => {
-                let elements = asked.into_mut();
-                if elements.is_none() {
-                    self.looked_at += of.size();
-                    *elements = Elements::of(of);
-                }
-                elements.as_ref()
-            }
+    /// Whether a set or a list has an element, by its index. `None` at the first question about it.
+    fn look_up(&mut self, within: &'i AttributeValue, element: &AttributeValue) -> Option<bool> {
+        let place = ptr::from_ref(within);
+        if let Entry::Vacant(first) = self.elements.entry(place) {
+            first.insert(None);
+            return None;
         }
+        // A lookup hashes all of the element.
+        let hashed = self.bytes(element);
+        if hashed > self.bytes(within) {
+            return Some(false);
+        }
+        self.looked_at += hashed;
+        let elements = self.elements.get_mut(&place)?;
+        if elements.is_none() {
+            *elements = Elements::of(within);
+        }
+        Some(elements.as_ref()?.have(element))
+    }
+
+    /// The bytes of a large value, which is walked once for that. 0 for a small one.
+    fn bytes(&mut self, of: &AttributeValue) -> usize {
+        if !is_large(of) {
+            return 0;
+        }
+        *self.bytes.entry(ptr::from_ref(of)).or_insert_with(|| {
+            let bytes = of.size();
+            self.looked_at += bytes;
+            bytes
+        })
     }
 
     fn size(&mut self, of: &AttributeValue) -> Option<usize> {

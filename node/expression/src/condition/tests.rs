@@ -242,3 +242,22 @@ fn a_large_value_is_not_looked_at_if_its_type_or_length_gives_the_answer() {
     let (holds, looked_at) = equals(list(10_000)).weigh(&item);
     assert!(holds && looked_at > 20_000, "{looked_at}");
 }
+
+#[test]
+fn a_large_element_is_counted_once_however_many_short_lists_are_asked_for_it() {
+    let large = text(&"a".repeat(100_000));
+    let names = (0..100).map(|at| format!("list{at}"));
+    let lists = names.clone().map(|name| (name, AttributeValue::L(vec![text("member")])));
+    let others = [("large", large.clone()), ("holder", AttributeValue::L(vec![large]))];
+    let others = others.map(|(name, value)| (name.to_owned(), value));
+    let item = AttributeMap::from_pairs(lists.chain(others).collect()).unwrap();
+    // The second question about a list goes to its index.
+    let ask_twice = |list: &str| {
+        let contains = |element| Condition::Contains { value: attribute(list), element };
+        Condition::Or(vec![contains(number(1)), contains(attribute("large"))])
+    };
+    let (holds, looked_at) =
+        Condition::Or(names.map(|name| ask_twice(&name)).collect()).weigh(&item);
+    assert!(!holds && (100_000..110_000).contains(&looked_at), "{looked_at}");
+    assert!(ask_twice("holder").holds(&item));
+}
