@@ -11,7 +11,7 @@ use std::time::Duration;
 use stator_catalog::Command;
 use stator_model::clock::{ClockStep, LEAST_STEP_MILLIS, STEP_HELD_FOR};
 use stator_model::{PartitionId, UnixMillis};
-use stator_replica::{HeldStep, Published};
+use stator_replica::Published;
 
 use crate::base::catalog::propose;
 use crate::base::leads;
@@ -42,11 +42,10 @@ pub(crate) async fn run(here: &impl Environment) {
         let store = within(here, PATIENCE, archive::store_time(here)).await.flatten();
         witnesses.store = ahead(store).or(witnesses.store);
         witnesses.region = ahead(within(here, PATIENCE, regions::time(here)).await.flatten());
-        if let Some((step, HeldStep { since, .. })) =
-            pending_step(here).zip(here.view(|view| view.clock.held_step()))
+        if let Some((step, held)) = pending_step(here).zip(here.view(|view| view.clock.held_step()))
         {
-            let by = step.to.0.checked_signed_diff(step.from.0).unwrap_or(i64::MAX);
-            if witnesses.accept(by, here.now().saturating_sub(since)) {
+            let size = step.to.0.checked_signed_diff(step.from.0).unwrap_or(i64::MAX);
+            if witnesses.accept(size, held.lasted(size, here.now())) {
                 let _ = propose(here, Command::AcceptClockStep(step)).await;
                 witnesses = Witnesses::default();
             }

@@ -49,8 +49,7 @@ pub(crate) struct Clocks {
     received: BTreeMap<NodeId, (i64, Duration)>,
     /// `None` if no step is held.
     steady: Option<Steady>,
-    /// The step that is held, and by how much it goes.
-    held: Option<(HeldStep, i64)>,
+    held: Option<HeldStep>,
     shared: Arc<SharedClock>,
 }
 
@@ -59,8 +58,17 @@ pub(crate) struct Clocks {
 pub struct HeldStep {
     /// The steady time when it was first seen.
     pub began: UnixMillis,
-    /// Since when it has had its size, by [`Now::running`].
-    pub since: Duration,
+    /// By how many milliseconds it goes.
+    size: i64,
+    /// Since when it has had that size, by [`Now::running`].
+    since: Duration,
+}
+
+impl HeldStep {
+    /// For how long a step of this size has lasted. The clocks may have made another since the core looked.
+    pub const fn lasted(&self, size: i64, now: Duration) -> Duration {
+        if is_near(self.size, size) { now.saturating_sub(self.since) } else { Duration::ZERO }
+    }
 }
 
 /// The time for threads beside the core, as that saw it last.
@@ -171,15 +179,15 @@ impl Clocks {
             false => own.look(agreed_lead, now.running),
         };
         self.shared.steady.store(if is_too_old { FOLLOWS } else { steady }, Ordering::Relaxed);
-        let (by, steady) = (agreed_lead.saturating_sub(steady), time(steady, now.running));
+        let (size, steady) = (agreed_lead.saturating_sub(steady), time(steady, now.running));
         let held = match self.held {
-            _ if by == 0 => None,
-            Some((_, before)) if is_near(before, by) => self.held.map(|(step, _)| (step, by)),
-            Some((step, _)) => Some((HeldStep { since: now.running, ..step }, by)),
-            None => Some((HeldStep { began: steady, since: now.running }, by)),
+            _ if size == 0 => None,
+            Some(step) if is_near(step.size, size) => Some(HeldStep { size, ..step }),
+            Some(step) => Some(HeldStep { size, since: now.running, ..step }),
+            None => Some(HeldStep { began: steady, size, since: now.running }),
         };
         if std::mem::replace(&mut self.held, held) != held {
-            *lock(&self.shared.held) = held.map(|(step, _)| step);
+            *lock(&self.shared.held) = held;
         }
         steady
     }
@@ -274,6 +282,16 @@ mod tests {
             )
         };
         assert_eq!([600_000, 600_001].map(start), [(600_000, false), (0, true)]);
+    }
+
+    #[test]
+    fn a_step_that_the_core_has_not_seen_has_not_lasted() {
+        let mut clocks =
+            Clocks::new(Steps::Held { wall: UnixMillis(NOON), noted: None }, false, Duration::ZERO);
+        clocks.steady(Now { wall: UnixMillis(NOON + HOUR), running: Duration::ZERO }, None);
+        let held = clocks.shared.held_step().unwrap();
+        let lasted = [3_600_100, 7_200_000].map(|size| held.lasted(size, STEP_HELD_FOR));
+        assert_eq!(lasted, [STEP_HELD_FOR, Duration::ZERO]);
     }
 
     #[test]
