@@ -36,15 +36,26 @@ impl Cluster {
         eventually("a leader", LIMIT, async || {
             let printed = self.try_admin(members.next()?, "partitions").await.ok()?;
             let partition = of_table(&printed, table).into_iter().cycle().nth(number)?;
-            let all = self.admin(0, "nodes").await;
-            let node = all
-                .get("nodes")?
-                .as_array()?
-                .iter()
-                .find(|it| it.get("id") == partition.get("leader"))?;
-            node.get("name")?.as_str()?.strip_prefix("node-")?.parse().ok()
+            self.member_with_id(partition.get("leader")?).await
         })
         .await
+    }
+
+    /// The member that leads the catalog.
+    ///
+    /// # Panics
+    /// If it has no leader for too long.
+    pub async fn catalog_leader(&self) -> usize {
+        eventually("a leader of the catalog", LIMIT, async || {
+            self.member_with_id(self.admin(0, "status").await.get("catalogLeader")?).await
+        })
+        .await
+    }
+
+    async fn member_with_id(&self, id: &Value) -> Option<usize> {
+        let all = self.admin(0, "nodes").await;
+        let node = all.get("nodes")?.as_array()?.iter().find(|node| node.get("id") == Some(id))?;
+        node.get("name")?.as_str()?.strip_prefix("node-")?.parse().ok()
     }
 
     /// Has the largest partition of a table split, and does not wait for that.

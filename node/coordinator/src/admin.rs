@@ -18,6 +18,7 @@ use self::catalog::{IndirectCommand, is_so, to_catalog};
 use crate::base::catalog::leads_catalog;
 use crate::base::orders::{self, decided, not_leader, unavailable, unknown};
 use crate::base::remote::misunderstood;
+use crate::tasks::clock::{leads_with_fresh_clocks, pending_step};
 use crate::{DEADLINE, Environment, Observation, RETRY_AFTER, leader_of, members, replica};
 
 pub mod access_key;
@@ -152,12 +153,12 @@ async fn carry_out(here: &impl Environment, order: &Order, deadline: Duration) -
                 return not_leader(here, None);
             }
             Err(IndirectCommand::Replace(replace)) => replace::command(here, replace).await,
-            Err(IndirectCommand::AcceptClock) => match crate::tasks::clock::pending_step(here) {
+            Err(IndirectCommand::AcceptClock) if !leads_with_fresh_clocks(here, deadline).await => {
+                return not_leader(here, None);
+            }
+            Err(IndirectCommand::AcceptClock) => match pending_step(here) {
                 Some(step) => Ok(CatalogCommand::AcceptClockStep(step)),
-                None if crate::base::catalog::leads_catalog(here, deadline).await => {
-                    return orders::decided(here);
-                }
-                None => return not_leader(here, None),
+                None => return decided(here),
             },
             Err(IndirectCommand::Lead(lead)) => return hand_over(here, lead, deadline).await,
             Err(IndirectCommand::Split(split)) => return split::in_half(here, split).await,

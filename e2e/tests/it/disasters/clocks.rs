@@ -75,10 +75,12 @@ async fn one_wrong_clock_is_named_and_a_passing_jump_of_all_deletes_and_dates_no
     })
     .await;
 
+    // The restart has left steady time behind. The order comes while the leader's last messages from the others have the wrong time.
+    let leader = cluster.catalog_leader().await;
+    jumps[leader].set(false);
+    until_clocks(&cluster, |clocks| clocks["wrong"][0]["aheadMillis"].is_number()).await;
     jumps.iter().for_each(|jump| jump.set(false));
-    // The restart has left steady time behind.
-    until_clocks(&cluster, |clocks| clocks["stepMillis"].as_i64() < Some(600_000)).await;
-    cluster.admin(0, "clock accept").await;
+    cluster.admin(leader, "clock accept").await;
     until_clocks(&cluster, Value::is_null).await;
     // The old one has taken the time of the answers.
     let client = cluster.retrying_client();

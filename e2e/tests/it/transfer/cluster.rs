@@ -4,19 +4,6 @@ use stator_e2e::cluster::Cluster;
 
 use super::*;
 
-impl Rig<Cluster> {
-    /// The node that leads the catalog.
-    async fn leader(&self) -> usize {
-        eventually("a leader of the catalog", LIMIT, async || {
-            let id = self.host.admin(0, "status").await["catalogLeader"].clone();
-            let nodes = self.host.admin(0, "nodes").await;
-            let leader = nodes["nodes"].as_array()?.iter().find(|node| node["id"] == id)?;
-            leader["name"].as_str()?.strip_prefix("node-")?.parse().ok()
-        })
-        .await
-    }
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_next_leader_of_the_catalog_completes_an_export_and_an_import() {
     let (folder, cluster) = (tempfile::tempdir().unwrap(), Cluster::start(3).await);
@@ -28,7 +15,7 @@ async fn the_next_leader_of_the_catalog_completes_an_export_and_an_import() {
 
     // Each again, if it was complete before the kill.
     let export = loop {
-        let leader = rig.leader().await;
+        let leader = rig.host.catalog_leader().await;
         let arn = rig.export_under_way(&table).await;
         rig.host.kill(leader).await;
         let killed = now();
@@ -41,7 +28,7 @@ async fn the_next_leader_of_the_catalog_completes_an_export_and_an_import() {
     let items = rig.items("source").await;
     assert_eq!(rig.records(&export).len(), items.len());
     for attempt in 0.. {
-        let (copy, leader) = (format!("copy-{attempt}"), rig.leader().await);
+        let (copy, leader) = (format!("copy-{attempt}"), rig.host.catalog_leader().await);
         let arn = import_begun(rig.import_of(&export, &copy)).await;
         rig.import_is(&arn, |it| it.imported_item_count > 0).await;
         rig.host.kill(leader).await;

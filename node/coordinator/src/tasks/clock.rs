@@ -11,9 +11,9 @@ use std::time::Duration;
 use stator_catalog::Command;
 use stator_model::clock::{ClockStep, LEAST_STEP_MILLIS, STEP_HELD_FOR};
 use stator_model::{PartitionId, UnixMillis};
-use stator_replica::Published;
+use stator_replica::{ELECTION_TIMEOUT, Published};
 
-use crate::base::catalog::propose;
+use crate::base::catalog::{leads_catalog, propose};
 use crate::base::leads;
 use crate::{Environment, Task, archive, regions, within};
 
@@ -32,6 +32,18 @@ pub fn pending_step(here: &impl Environment) -> Option<ClockStep> {
     let (from, to) = (here.wall(), clock.agreed(here.system_time()));
     let began = clock.held_step().map_or(from, |held| held.began);
     (from.0.abs_diff(to.0) > LEAST_STEP_MILLIS).then_some(ClockStep { began, from, to })
+}
+
+/// Whether this node leads the catalog. If so, it waits until the agreed time is that of clocks which were read after the call.
+///
+/// IMPORTANT: just after clocks are corrected, the last messages still show the wrong time, and an operator would accept that one.
+/// Each node greets the leader several times in an election timeout, and a quorum has answered if it still leads then.
+pub(crate) async fn leads_with_fresh_clocks(here: &impl Environment, deadline: Duration) -> bool {
+    if !leads_catalog(here, deadline).await {
+        return false;
+    }
+    here.sleep(ELECTION_TIMEOUT).await;
+    leads_catalog(here, deadline).await
 }
 
 pub(crate) async fn run(here: &impl Environment) {
