@@ -41,8 +41,11 @@ fn files(data: &Path) -> Vec<PathBuf> {
 
 /// `None` if the file is gone.
 fn flip(path: &Path, random: &mut Random) -> Option<()> {
-    let file = File::options().read(true).write(true).open(path).ok()?;
-    let (at, mut byte) = (random.below(file.metadata().ok()?.len()), [0]);
+    flip_at(path, random.below(fs::metadata(path).ok()?.len()), random)
+}
+
+fn flip_at(path: &Path, at: u64, random: &mut Random) -> Option<()> {
+    let (file, mut byte) = (File::options().read(true).write(true).open(path).ok()?, [0]);
     file.read_exact_at(&mut byte, at).ok()?;
     file.write_all_at(&[byte[0] ^ 1 << random.below(8)], at).ok()
 }
@@ -67,27 +70,12 @@ async fn scan_all(client: &Client, consistent: bool) {
     }
 }
 
-/// Flips a bit in each copy of a text that the table files of a node have. Returns those files.
-fn flip_text(data: &Path, text: &str) -> Vec<PathBuf> {
-    let flip = |path: &PathBuf| {
-        let (bytes, file) = (
-            fs::read(path).expect("it is there"),
-            File::options().write(true).open(path).expect("it is ours"),
-        );
-        let places = bytes.windows(text.len()).enumerate().filter(|(_, it)| *it == text.as_bytes());
-        let flipped: Vec<_> = text.bytes().take(1).map(|byte| byte ^ 1).collect();
-        places.map(|(at, _)| file.write_all_at(&flipped, at as u64).expect("there is room")).count()
-            > 0
-    };
-    files(data).into_iter().filter(flip).collect()
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn replicas_that_are_all_damaged_in_different_items_repair_each_other() {
     let mut cluster = Cluster::start_in_zones(3, MEMORY).await;
     let (client, mut random) = (cluster.retrying_client(), Random::new(seed()));
     make_table(&client, "table", PK, None).await;
-    // Nothing repeats, so that no compression hides a text in the files.
+    // Nothing repeats, so that no compression makes the files small.
     let mut text = || {
         (0..UNITS << 10)
             .map(|_| char::from(b'0' + u8::try_from(random.below(75)).unwrap()))
@@ -102,12 +90,14 @@ async fn replicas_that_are_all_damaged_in_different_items_repair_each_other() {
     for at in 0..3 {
         cluster.stop(at).await;
     }
-    for at in 0..3 {
-        for text in texts.iter().skip(2 * at).take(2) {
-            let files = flip_text(&cluster.data(at), &text[5_000..5_020]);
-            assert!(!files.is_empty(), "no file of node {at} has the item");
-            damaged.extend(files);
+    // All have their items in the same order, some fifty in a file. So other places have other items, also on encrypted disks.
+    for (at, sevenths) in [[1, 2], [3, 4], [5, 6]].into_iter().enumerate() {
+        let file = files(&cluster.data(at)).swap_remove(0);
+        let bytes = fs::metadata(&file).unwrap().len();
+        for seventh in sevenths {
+            flip_at(&file, bytes * seventh / 7, &mut random).unwrap();
         }
+        damaged.push(file);
     }
     cluster.start_all_again().await;
     let writer = client.clone();
