@@ -103,19 +103,19 @@ async fn replicas_that_are_all_damaged_in_different_items_repair_each_other() {
     let writer = client.clone();
     let writers = Writers::begin(30, move |at| put(&writer, "table", (1_000 + at % 7, 0), 1));
 
-    let all = until_ok(LIMIT, async || {
+    let scans = until_ok(LIMIT, async || {
         let pages = client.scan().table_name("table").consistent_read(true).into_paginator();
         pages.items().send().try_collect().await.map_err(|error| format!("{error:?}"))
-    })
-    .await;
-    let found: BTreeSet<_> = all.iter().filter_map(|item| item.get("text")?.as_s().ok()).collect();
-    assert!(texts.iter().all(|text| found.contains(text)));
-    until_ok(LIMIT, async || {
+    });
+    // One follows the other, and none may hold up the repair.
+    let scrubs = until_ok(LIMIT, async || {
         cluster.try_admin(0, "scrub").await?;
         let left = damaged.iter().find(|file| file.exists());
         left.map_or(Ok(()), |file| Err(file.display().to_string()))
-    })
-    .await;
+    });
+    let (all, ()) = tokio::join!(scans, scrubs);
+    let found: BTreeSet<_> = all.iter().filter_map(|item| item.get("text")?.as_s().ok()).collect();
+    assert!(texts.iter().all(|text| found.contains(text)));
     assert_eq!(writers.next(1).await.failed, 0);
     for at in 0..3 {
         assert_eq!(cluster.metric(at, "stator_replica_diverged_total").await, 0.0);

@@ -7,9 +7,10 @@ use stator_model::{LogIndex, NodeId, PartitionId};
 use stator_replica::Event;
 use stator_replica::digest::{self, Digest};
 
+use super::patches::needs_patch;
 use super::question::{Answer, Question, ask};
 use super::rest_after;
-use crate::{Environment, Observation, RETRY_AFTER, members};
+use crate::{Environment, Observation, RETRY_AFTER, members, replica};
 
 /// How long a replica may take to apply the request for a digest.
 pub(super) const PATIENCE: Duration = Duration::from_secs(5);
@@ -57,6 +58,11 @@ pub(super) async fn replicas(env: &impl Environment, partition: PartitionId) -> 
     for _ in 0..ATTEMPTS {
         if env.view(|view| members(&view.catalog, partition).len() < 2) {
             return Outcome::Sound;
+        }
+        // A digest would take the views that the patch is made of.
+        if replica(env, partition).is_some_and(|handle| needs_patch(&handle)) {
+            let why = format!("{partition} was not compared: its replicas wait to be rebuilt");
+            return Outcome::Unchecked(why);
         }
         let verdict = digests(env, partition).await.map(|digests| judge(&digests));
         match &verdict {

@@ -26,7 +26,7 @@ const UNUSED: Duration = Duration::from_secs(30);
 /// Between the attempts for one partition, each of which reads it.
 const PAUSES: Backoff = Backoff::between(Duration::from_secs(2), Duration::from_secs(600));
 
-fn needs_patch(handle: &ReplicaHandle) -> bool {
+pub(super) fn needs_patch(handle: &ReplicaHandle) -> bool {
     handle.is_serving() && handle.is_last_copy() && handle.damage() == Some(Damage::Lasting)
 }
 
