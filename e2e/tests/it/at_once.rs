@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 use std::net::{Ipv6Addr, SocketAddr, TcpListener, TcpStream};
+use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::types::{
@@ -10,8 +11,11 @@ use aws_sdk_dynamodb::types::{
 };
 use stator_e2e::client::{KeyAttribute, client, status};
 use stator_e2e::cluster::admin;
+use stator_e2e::partitions::of_table;
 use stator_e2e::run::cases;
-use stator_e2e::site::Site;
+use stator_e2e::site::{Node, Site, binary};
+use stator_e2e::wait::eventually;
+use tokio::process::Command;
 
 const PK: KeyAttribute = KeyAttribute::new("pk", 'S');
 const OWNER: KeyAttribute = KeyAttribute::new("owner", 'S');
@@ -39,22 +43,25 @@ async fn tables_and_indexes_are_there_once_they_are_answered() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn an_index_has_a_transaction_once_that_is_answered() {
+async fn an_index_has_a_transaction_once_that_is_answered_also_beside_splits() {
     for nodes in [1, 3] {
         let mut site = Site::new();
         site.add_argument(format!("--nodes={nodes}"));
-        let node = site.start().await;
+        let mut node = site.start().await;
         let client = client(&node);
         create(&client).await;
         for turn in 1..=20 {
-            let request = (0..50).fold(client.transact_write_items(), |request, at| {
-                let put = Put::builder().table_name("pets");
-                let put = put.item("pk", AttributeValue::S(format!("{turn}-{at}")));
-                let put = put.item("owner", AttributeValue::S("Ann".into())).build().unwrap();
-                request.transact_items(TransactWriteItem::builder().put(put).build())
-            });
-            request.send().await.unwrap();
-            assert_eq!(count(&client, "by-owner", "owner").await, 50 * turn, "{nodes} nodes");
+            assert_eq!(transact(&client, turn).await, 50, "turn {turn}, {nodes} nodes");
+        }
+        let transactions = async {
+            for turn in 21.. {
+                assert_eq!(transact(&client, turn).await, 50, "turn {turn}, {nodes} nodes, splits");
+            }
+        };
+        let address = admin_address(&mut node).await;
+        tokio::select! {
+            () = transactions => {}
+            () = split_into(&address, 16) => {}
         }
     }
 }
@@ -117,6 +124,51 @@ async fn put(client: &Client, at: u64) {
     let item: HashMap<_, _> =
         attributes.map(|(name, value)| (name.to_owned(), AttributeValue::S(value))).into();
     client.put_item().table_name("pets").set_item(Some(item)).send().await.expect("serves");
+}
+
+/// Puts 50 items of a new owner in one transaction. Returns how many of them the index has then.
+async fn transact(client: &Client, turn: u32) -> i32 {
+    let owner = AttributeValue::S(turn.to_string());
+    let request = (0..50).fold(client.transact_write_items(), |request, at| {
+        let put = Put::builder().table_name("pets");
+        let put = put.item("pk", AttributeValue::S(format!("{turn}-{at}")));
+        let put = put.item("owner", owner.clone()).build().expect("complete");
+        request.transact_items(TransactWriteItem::builder().put(put).build())
+    });
+    request.send().await.expect("serves");
+    let query = client.query().table_name("pets").index_name("by-owner");
+    let query = query.key_condition_expression("#k = :v").expression_attribute_names("#k", "owner");
+    query.expression_attribute_values(":v", owner).send().await.expect("serves").count()
+}
+
+/// The first that the node prints.
+async fn admin_address(node: &mut Node) -> String {
+    loop {
+        if let Some(rest) = node.line().await.strip_prefix("admin  http://") {
+            return rest.split(' ').next().expect("there is one").to_owned();
+        }
+    }
+}
+
+/// Splits the table until it has so many partitions.
+async fn split_into(address: &str, count: usize) {
+    eventually("the splits", Duration::from_secs(120), async || {
+        let partitions = of_table(&admin(address, "partitions").await, "pets");
+        if partitions.len() >= count {
+            return Some(());
+        }
+        for id in partitions.iter().filter_map(|partition| partition["id"].as_str()) {
+            // One that is refused is tried again in the next round.
+            let mut split = Command::new(binary());
+            split
+                .args(["admin", "--address", address, "split", id])
+                .output()
+                .await
+                .expect("starts");
+        }
+        None
+    })
+    .await;
 }
 
 /// How many entries an index has that were all written alike.

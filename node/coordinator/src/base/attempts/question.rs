@@ -8,10 +8,9 @@ use prost::Message;
 use stator_catalog::Command;
 use stator_model::{Access, HashSecret, Location, NodeId, PartitionId, TableId};
 
-use super::intents::table_of;
 use super::settle;
 use crate::base::catalog::propose;
-use crate::{DEADLINE, Environment, LeaderAnswer, Rpc, ask_leader, replica, within};
+use crate::{DEADLINE, Environment, LeaderAnswer, RETRY_AFTER, Rpc, ask_leader, replica, within};
 
 const VERSION: u8 = 1;
 /// How long a leader may take.
@@ -72,15 +71,20 @@ pub(crate) async fn settle_table(env: &impl Environment, table: TableId) -> Opti
     Some(())
 }
 
-/// Likewise for all tables of which a replica here has intents, as far as their leaders answer.
+/// Likewise for all tables that may have intents here. It tries until their leaders answer, so the caller limits the time.
 pub async fn settle_tables(env: &impl Environment) {
-    let holding: Vec<_> = env.view(|view| {
+    let tables: BTreeSet<_> = env.view(|view| {
         let holding = view.replicas.values().filter(|it| it.may_have_intents());
-        holding.filter(|it| it.intents().is_some_and(|all| !all.is_empty())).cloned().collect()
+        // IMPORTANT: a child has the intents of its range before it has a replica here.
+        let partitions = holding.map(|it| it.partition()).chain(view.catalog.unfinished_splits());
+        partitions.filter_map(|id| Some(view.catalog.partition(id)?.table)).collect()
     });
-    let tables: BTreeSet<_> = holding.iter().filter_map(|it| Some(table_of(env, it)?.id)).collect();
-    for table in tables {
-        settle_table(env, table).await;
+    for id in tables {
+        let is_in_use =
+            || env.view(|view| view.catalog.table(&id).is_some_and(|it| it.deleted().is_none()));
+        while settle_table(env, id).await.is_none() && is_in_use() {
+            env.changed(RETRY_AFTER).await;
+        }
     }
 }
 
