@@ -72,19 +72,33 @@ async fn scan_all(client: &Client, consistent: bool) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn replicas_that_are_all_damaged_in_different_items_repair_each_other() {
+    damage_all_replicas(Scrubs::AfterReads).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn replicas_that_are_all_damaged_repair_each_other_while_scrubs_are_repeated() {
+    damage_all_replicas(Scrubs::BesideReads).await;
+}
+
+enum Scrubs {
+    AfterReads,
+    BesideReads,
+}
+
+async fn damage_all_replicas(when: Scrubs) {
     let mut cluster = Cluster::start_in_zones(3, MEMORY).await;
     let (client, mut random) = (cluster.retrying_client(), Random::new(seed()));
     make_table(&client, "table", PK, None).await;
     // Nothing repeats, so that no compression makes the files small.
     let mut text = || {
         (0..UNITS << 10)
-            .map(|_| char::from(b'0' + u8::try_from(random.below(75)).unwrap()))
+            .map(|_| char::from(b'0' + u8::try_from(random.below(75)).expect("is small")))
             .collect()
     };
     let texts: Vec<String> = (0..3 * ITEMS).map(|_| text()).collect();
     for (key, text) in texts.iter().enumerate() {
         let put = client.put_item().table_name("table").item(PK.name, N(key.to_string()));
-        put.item("text", S(text.clone())).send().await.unwrap();
+        put.item("text", S(text.clone())).send().await.expect("it is stored");
     }
     let mut damaged = Vec::new();
     for at in 0..3 {
@@ -93,9 +107,9 @@ async fn replicas_that_are_all_damaged_in_different_items_repair_each_other() {
     // All have their items in the same order, some fifty in a file. So other places have other items, also on encrypted disks.
     for (at, sevenths) in [[1, 2], [3, 4], [5, 6]].into_iter().enumerate() {
         let file = files(&cluster.data(at)).swap_remove(0);
-        let bytes = fs::metadata(&file).unwrap().len();
+        let bytes = fs::metadata(&file).expect("it is there").len();
         for seventh in sevenths {
-            flip_at(&file, bytes * seventh / 7, &mut random).unwrap();
+            flip_at(&file, bytes * seventh / 7, &mut random).expect("it is there");
         }
         damaged.push(file);
     }
@@ -107,13 +121,15 @@ async fn replicas_that_are_all_damaged_in_different_items_repair_each_other() {
         let pages = client.scan().table_name("table").consistent_read(true).into_paginator();
         pages.items().send().try_collect().await.map_err(|error| format!("{error:?}"))
     });
-    // One follows the other, and none may hold up the repair.
     let scrubs = until_ok(LIMIT, async || {
         cluster.try_admin(0, "scrub").await?;
         let left = damaged.iter().find(|file| file.exists());
         left.map_or(Ok(()), |file| Err(file.display().to_string()))
     });
-    let (all, ()) = tokio::join!(scans, scrubs);
+    let (all, ()) = match when {
+        Scrubs::AfterReads => (scans.await, scrubs.await),
+        Scrubs::BesideReads => tokio::join!(scans, scrubs),
+    };
     let found: BTreeSet<_> = all.iter().filter_map(|item| item.get("text")?.as_s().ok()).collect();
     assert!(texts.iter().all(|text| found.contains(text)));
     assert_eq!(writers.next(1).await.failed, 0);
