@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use aws_sdk_dynamodb::Client;
 
-pub use self::commands::admin;
+pub use self::commands::{admin, try_admin};
 use crate::certificates::Authority;
 use crate::client::{ACCESS_KEY, config_without_endpoint, retrying};
 use crate::network::Network;

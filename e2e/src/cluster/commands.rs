@@ -95,9 +95,17 @@ impl Cluster {
 /// # Panics
 /// If it fails.
 pub async fn admin(address: &str, ask: &str) -> serde_json::Value {
+    try_admin(address, ask).await.unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// As [`admin`].
+///
+/// # Errors
+/// What it complains of, if it fails.
+pub async fn try_admin(address: &str, ask: &str) -> Result<serde_json::Value, String> {
     let mut command = Command::new(binary());
     command.args(["admin", "--json", "--address", address]);
-    answer(command, ask).await.unwrap_or_else(|error| panic!("{error}"))
+    answer(command, ask).await
 }
 
 async fn answer(mut command: Command, ask: &str) -> Result<serde_json::Value, String> {

@@ -10,12 +10,11 @@ use aws_sdk_dynamodb::types::{
     GlobalSecondaryIndexUpdate, KeyType, Projection, ProjectionType, Put, TransactWriteItem,
 };
 use stator_e2e::client::{KeyAttribute, client, status};
-use stator_e2e::cluster::admin;
+use stator_e2e::cluster::{admin, try_admin};
 use stator_e2e::partitions::of_table;
 use stator_e2e::run::cases;
-use stator_e2e::site::{Node, Site, binary};
+use stator_e2e::site::{Node, Site};
 use stator_e2e::wait::eventually;
-use tokio::process::Command;
 
 const PK: KeyAttribute = KeyAttribute::new("pk", 'S');
 const OWNER: KeyAttribute = KeyAttribute::new("owner", 'S');
@@ -51,11 +50,12 @@ async fn an_index_has_a_transaction_once_that_is_answered_also_beside_splits() {
         let client = client(&node);
         create(&client).await;
         for turn in 1..=20 {
-            assert_eq!(transact(&client, turn).await, 50, "turn {turn}, {nodes} nodes");
+            assert_eq!(transact(&client, turn, "Ann").await, 50 * turn, "{nodes} nodes");
         }
         let transactions = async {
             for turn in 21.. {
-                assert_eq!(transact(&client, turn).await, 50, "turn {turn}, {nodes} nodes, splits");
+                let found = transact(&client, turn, &format!("owner-{turn}")).await;
+                assert_eq!(found, 50, "turn {turn}, {nodes} nodes");
             }
         };
         let address = admin_address(&mut node).await;
@@ -126,9 +126,9 @@ async fn put(client: &Client, at: u64) {
     client.put_item().table_name("pets").set_item(Some(item)).send().await.expect("serves");
 }
 
-/// Puts 50 items of a new owner in one transaction. Returns how many of them the index has then.
-async fn transact(client: &Client, turn: u32) -> i32 {
-    let owner = AttributeValue::S(turn.to_string());
+/// Puts 50 new items in one transaction. Returns how many items of their owner the index has then.
+async fn transact(client: &Client, turn: i32, owner: &str) -> i32 {
+    let owner = AttributeValue::S(owner.to_owned());
     let request = (0..50).fold(client.transact_write_items(), |request, at| {
         let put = Put::builder().table_name("pets");
         let put = put.item("pk", AttributeValue::S(format!("{turn}-{at}")));
@@ -159,12 +159,7 @@ async fn split_into(address: &str, count: usize) {
         }
         for id in partitions.iter().filter_map(|partition| partition["id"].as_str()) {
             // One that is refused is tried again in the next round.
-            let mut split = Command::new(binary());
-            split
-                .args(["admin", "--address", address, "split", id])
-                .output()
-                .await
-                .expect("starts");
+            let _ = try_admin(address, &format!("split {id}")).await;
         }
         None
     })
