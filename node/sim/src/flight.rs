@@ -182,6 +182,8 @@ pub enum Purpose {
     Operator,
     /// The owner of the tables has asked for something.
     Owner,
+    /// The owner of a global table has asked for something. Counted apart: requests about an archive may always be under way.
+    GlobalOwner,
     /// The items of an attempt are finished.
     Finishing,
     /// Attempts that were abandoned are ended.

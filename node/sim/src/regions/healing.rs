@@ -42,7 +42,9 @@ impl Run<'_> {
         let (mut since, mut changes) = (self.time, self.model.changes());
         self.wait(PATIENCE, |run| {
             let repairs = (0..run.regions.len()).filter(|at| run.repair(*at)).count();
-            let is_asked = repairs > 0 || run.worlds().any(|it| it.tasks(Purpose::Owner) > 0);
+            let is_under_way = |purpose| run.worlds().any(|world| world.tasks(purpose) > 0);
+            let is_asked =
+                repairs > 0 || is_under_way(Purpose::Owner) || is_under_way(Purpose::GlobalOwner);
             let tables: Vec<_> = run.tables().collect();
             let unsteady = membership::hold(&tables).err().map(|violation| violation.seen);
             let unsteady = unsteady.or_else(|| is_asked.then(|| "the owner waits".to_owned()));

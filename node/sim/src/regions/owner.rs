@@ -137,7 +137,7 @@ impl Run<'_> {
     fn ask(&mut self, at: usize, wish: Wish) {
         let kind = self.plan.kind;
         let Some(region) = self.regions.get_mut(at) else { return };
-        if region.world.as_ref().is_some_and(|world| world.tasks(Purpose::Owner) > 1) {
+        if region.world.as_ref().is_some_and(|world| world.tasks(Purpose::GlobalOwner) > 1) {
             return;
         }
         let port = Arc::clone(&region.port);
@@ -148,7 +148,7 @@ impl Run<'_> {
             port.report(Report::Line(format!("{wish:?} gets {answer:?}")));
             false
         };
-        region.begin(|here| OwnTask::new(Purpose::Owner, ask(here)));
+        region.begin(|here| OwnTask::new(Purpose::GlobalOwner, ask(here)));
     }
 }
 
