@@ -170,13 +170,18 @@ impl Status {
             Timestamp::from_bits(all().map(field).max().unwrap_or(0))
         };
         let last_gap = all().filter(|it| it.gap.is_some()).max_by_key(|it| it.opened);
+        // IMPORTANT: a parent uploads the changes of its child's range up to the split. The child does not learn of a gap in those.
+        let has_base = |partition: &Partition| {
+            let is_after_gaps = last_gap.is_none_or(|gap| gap.opened <= partition.opened);
+            partition.base >= 2 || partition.base == 1 && is_after_gaps
+        };
         let all = is_all.then(|| Archived {
             highest: greatest(|it| it.highest),
             closed: Timestamp::from_bits(all().map(|it| it.highest).min().unwrap_or(0)),
             opened: greatest(|it| it.opened),
             until: Timestamp::from_bits(all().map(|it| it.until).min().unwrap_or(0)),
             gap: last_gap.and_then(|it| it.gap).map(Timestamp::from_bits),
-            has_bases: all().all(|it| it.base >= 1),
+            has_bases: all().all(has_base),
             has_own_bases: all().all(|it| it.base >= 2),
             proved: all().map(|it| it.proved).min().filter(|at| *at > 0).map(Timestamp::from_bits),
         });
@@ -352,5 +357,24 @@ impl Window {
             gap: gap.filter(|(_, to)| *to > start),
             proved: all.and_then(|all| all.proved).map(Timestamp::millis),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_base_of_a_parent_does_not_count_across_a_gap_that_the_child_does_not_know() {
+        let has_bases = |gap, base| {
+            let border = Bytes::from_static(b"m");
+            let (start, end) = (border.clone(), Some(border));
+            let parent = Partition { end, opened: 20, gap, base: 2, ..Partition::default() };
+            let child = Partition { start, opened: 5, base, ..Partition::default() };
+            let answer = Answer { partitions: vec![parent, child], ..Answer::default() };
+            Status::of(vec![answer]).all.unwrap().has_bases
+        };
+        assert!(has_bases(None, 1) && has_bases(Some(10), 2));
+        assert!(!has_bases(Some(10), 1));
     }
 }
