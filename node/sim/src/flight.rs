@@ -104,6 +104,8 @@ fn tables_of(work: &ItemWork) -> BTreeSet<TableId> {
 pub struct Job {
     /// The call that waits for the answer.
     pub caller: Caller,
+    /// What it has asked.
+    pub question: Rpc,
     /// How far it is.
     pub task: Task<Bytes>,
 }
@@ -116,7 +118,7 @@ impl Job {
         caller: Caller,
         (question, bytes): (Rpc, Bytes),
     ) -> Self {
-        Self { caller, task: Task::new(serve(here, from, question, bytes)) }
+        Self { caller, question, task: Task::new(serve(here, from, question, bytes)) }
     }
 }
 

@@ -133,9 +133,10 @@ impl Network {
         due.min().unwrap_or(u64::MAX)
     }
 
-    /// Whether a command on an item is on its way.
-    pub fn has_writes(&self) -> bool {
-        self.messages.iter().any(|it| matches!(it.payload, Payload::Request(_, Rpc::Write, _)))
+    /// Whether a request of this kind is on its way.
+    pub fn has_request(&self, kind: Rpc) -> bool {
+        let mut payloads = self.messages.iter().map(|message| &message.payload);
+        payloads.any(|payload| matches!(payload, Payload::Request(_, sent, _) if *sent == kind))
     }
 
     /// Whether nothing passes from one place to the other.

@@ -40,7 +40,7 @@ pub const TABLE: &str = "shared";
 /// The attribute with the number of the write. Many writes have number 0, and no two have any other.
 pub const NUMBER: &str = "write";
 /// Milliseconds after which members hold the same. They count from when links are healed and all partitions have leaders; and anew
-/// while members join or leave, when one needs a new copy, and when an item expires.
+/// while members join or leave, while a cluster holds a step of its clocks, when one needs a new copy, and when an item expires.
 pub const AGREE_WITHIN: u64 = 5_000;
 
 /// A request that was answered with success.

@@ -8,6 +8,7 @@ use super::Run;
 use crate::flight::Purpose;
 use crate::invariants::regions::{AGREE_WITHIN, NAME, membership};
 use crate::violation::{Verdict, Violation};
+use crate::world::World;
 
 /// Milliseconds between two looks.
 const LOOK_EVERY: u64 = 100;
@@ -48,7 +49,9 @@ impl Run<'_> {
             let tables: Vec<_> = run.tables().collect();
             let unsteady = membership::hold(&tables).err().map(|violation| violation.seen);
             let unsteady = unsteady.or_else(|| is_asked.then(|| "the owner waits".to_owned()));
-            if unsteady.is_some() || changes != run.model.changes() {
+            // To set clocks right can be a step too. Until that is accepted, writes from other regions seem ahead, and wait.
+            let holds_step = run.worlds().any(World::holds_step);
+            if unsteady.is_some() || holds_step || changes != run.model.changes() {
                 (since, changes) = (run.time, run.model.changes());
             }
             if unsteady.is_some() {
@@ -63,7 +66,7 @@ impl Run<'_> {
             // An old request may still make a table.
             let is_busy = run
                 .worlds()
-                .any(|it| it.tasks(Purpose::OtherRegion) > 0 || !it.is_catalog_everywhere());
+                .any(|world| world.has_request_of_region() || !world.is_catalog_everywhere());
             Ok(run
                 .model
                 .leftover(&tables)

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use stator_catalog::Catalog;
+use stator_coordinator::Rpc;
 use stator_model::{ClusterId, PartitionId};
 
 use super::turns::Turn;
@@ -119,6 +120,14 @@ impl<'a> World<'a> {
         self.nodes.iter().flat_map(|node| &node.own).filter(|own| own.purpose == purpose).count()
     }
 
+    /// Whether a request of another region is still to be carried out. One that a node has forwarded may outlive its caller.
+    pub fn has_request_of_region(&self) -> bool {
+        let mut jobs = self.nodes.iter().flat_map(|node| &node.jobs);
+        self.tasks(Purpose::OtherRegion) > 0
+            || self.network.has_request(Rpc::Regions)
+            || jobs.any(|job| job.question == Rpc::Regions)
+    }
+
     /// The newest catalog that a node has.
     pub fn catalog(&self) -> Option<&Arc<Catalog>> {
         let pictures = self.nodes.iter().filter_map(|node| Some(&node.process.as_ref()?.picture));
@@ -151,6 +160,12 @@ impl<'a> World<'a> {
             Some((picture.replicas.get(&PartitionId::CATALOG)?.applied(), tables))
         });
         self.catalog().is_some() && seen.collect::<BTreeSet<_>>().len() <= 1
+    }
+
+    /// Whether the clocks have made a step that the steady time of a node has not.
+    pub fn holds_step(&self) -> bool {
+        let mut processes = self.nodes.iter().filter_map(|node| node.process.as_ref());
+        processes.any(|process| process.picture.clock.held_step().is_some())
     }
 
     /// One more process is to die soon.

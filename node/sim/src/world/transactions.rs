@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use stator_coordinator::Environment as _;
 use stator_coordinator::transactions::Transactions;
+use stator_coordinator::{Environment as _, Rpc};
 use stator_model::PartitionId;
 use stator_replica::Event;
 
@@ -111,7 +111,7 @@ impl World<'_> {
     pub(super) fn are_transactions_over(&self) -> bool {
         self.plan.transactions.is_none()
             || self.list_requests.is_empty()
-                && !self.network.has_writes()
+                && !self.network.has_request(Rpc::Write)
                 && self.nodes.iter().all(|node| holding(node).is_empty())
     }
 
