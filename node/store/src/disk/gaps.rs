@@ -101,7 +101,7 @@ impl Gaps {
         self.lock().cut(keyspace, span, self.slow_step / 4);
     }
 
-    /// A view has found no key in this span, and that took so long.
+    /// A view has found no key in this span, and that took so long. What was watched of it is trusted, and the rest is watched.
     fn note(&self, view: &Known, keyspace: u8, span: Span, cost: Duration) {
         let mut state = self.lock();
         let number = state.known.watches;
@@ -110,22 +110,25 @@ impl Gaps {
             if span.is_empty() { watched.places_touching(&span) } else { watched.places(&span) };
         let overlapping = watched.at(places.clone());
         let confirmed: Vec<_> = if Defect::GapTrustedAtOnce.is_armed() {
-            vec![span]
-        } else if overlapping.is_empty() {
-            // Not joined with a neighbour, which would then be as new as this one.
-            watched.replace(places, vec![Gap { span, cost, number }]);
-            state.known.watches += 1;
-            return;
+            vec![span.clone()]
         } else if overlapping.iter().all(|it| it.gap.number < view.watches) {
-            let confirmed = overlapping.iter().map(|it| it.gap.span.intersection(&span)).collect();
-            watched.replace(places, Vec::new());
-            confirmed
+            overlapping.iter().map(|it| it.gap.span.intersection(&span)).collect()
         } else {
             // The watch stays as it is: among many readers, none would ever be later than the last one.
             return;
         };
-        let Some(trusted) = state.trusted(keyspace) else { return };
-        confirmed.into_iter().for_each(|span| trusted.add(Gap { span, cost, number }));
+        // What older watches have outside the span waits for another read.
+        let before = overlapping.first().and_then(|it| it.gap.side(&span, Direction::Forward));
+        let after = overlapping.last().and_then(|it| it.gap.side(&span, Direction::Backward));
+        // Not joined with a neighbour, which would then be as new as this one.
+        let watch = (!confirmed.contains(&span)).then_some(Gap { span, cost, number });
+        let new_watches = u64::from(watch.is_some());
+        watched.replace(places, [before, watch, after].into_iter().flatten().collect());
+        state.known.watches += new_watches;
+        for span in confirmed {
+            let Some(trusted) = state.trusted(keyspace) else { return };
+            trusted.add(Gap { span, cost, number });
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {

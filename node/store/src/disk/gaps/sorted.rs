@@ -19,6 +19,14 @@ pub(super) struct Gap {
     pub(super) number: u64,
 }
 
+impl Gap {
+    /// The part that a read comes to before a cut. Which side has the cost is not known, so each gets half.
+    pub(super) fn side(&self, cut: &Span, direction: Direction) -> Option<Self> {
+        let span = self.span.before(cut, direction);
+        (!span.is_empty()).then(|| Self { span, cost: self.cost / 2, number: self.number })
+    }
+}
+
 /// A gap with the [prefixes](prefix) of its ends. They decide most comparisons, so a search follows no pointers.
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
@@ -76,15 +84,13 @@ impl SortedGaps {
         self.0.get(first).is_some_and(|entry| entry.cmp_start(key).is_le())
     }
 
-    /// Which side of the cut has the cost is not known. Each gets half, so that a gap which is filled again soon goes.
+    /// Sides that are too cheap are dropped, so that a gap which is filled again soon goes.
     pub(super) fn cut(&mut self, span: &Span, least_cost: Duration) {
         let sides = |Entry { gap, .. }: &Entry| {
-            let sides =
-                [Direction::Forward, Direction::Backward].map(|it| gap.span.before(span, it));
-            sides.map(|span| Gap { span, cost: gap.cost / 2, number: gap.number })
+            [Direction::Forward, Direction::Backward].map(|direction| gap.side(span, direction))
         };
-        let left = self.overlapping(span).iter().flat_map(sides);
-        let left = left.filter(|gap| !gap.span.is_empty() && gap.cost >= least_cost).collect();
+        let left = self.overlapping(span).iter().flat_map(sides).flatten();
+        let left = left.filter(|gap| gap.cost >= least_cost).collect();
         self.replace(self.places(span), left);
     }
 

@@ -143,6 +143,32 @@ fn readers_that_overlap_in_time_confirm_a_gap() {
     assert_eq!(trusted(&gaps), [span(0, 9)]);
 }
 
+/// A Scan of a full table leaves such watches, for some of its steps between two items are slow by chance.
+#[test]
+fn a_gap_is_trusted_after_two_reads_although_parts_of_it_were_watched_before() {
+    let gaps = Gaps::new(SLOW);
+    for between_items in [span(3, 4), span(6, 7)] {
+        gaps.note(&gaps.known(), 0, between_items, SLOW);
+    }
+    gaps.note(&gaps.known(), 0, span(0, 9), SLOW);
+    assert_eq!(trusted(&gaps), [span(3, 4), span(6, 7)]);
+    gaps.note(&gaps.known(), 0, span(0, 9), SLOW);
+    assert_eq!(trusted(&gaps), [span(0, 9)]);
+    assert!(gaps.lock().watched[0].overlapping(&span(0, 9)).is_empty());
+}
+
+/// A Query between two Scans of an emptied table does so.
+#[test]
+fn a_gap_is_trusted_after_two_reads_although_a_part_of_it_was_read_in_between() {
+    for part in [span(0, 4), span(3, 4), span(3, 9), span(0, 0), span(3, 3), span(9, 9)] {
+        let gaps = Gaps::new(SLOW);
+        for read in [span(0, 9), part.clone(), span(0, 9)] {
+            gaps.note(&gaps.known(), 0, read, SLOW);
+        }
+        assert_eq!(trusted(&gaps), [span(0, 9)], "{part:?}");
+    }
+}
+
 #[test]
 fn the_gap_of_a_queue_grows_and_outlasts_cheap_ones() {
     let gaps = Gaps::new(SLOW);
