@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::batches::{enable_expiry, fill, token};
+use super::batches::{enable_expiry, fill, fill_table, token};
 use super::disk::table_bytes;
 use super::jobs::{self, JOBS, Queue};
 use crate::bench::{Bench, say};
 use crate::clock;
 use crate::cluster::{Cluster, Layout, NODES};
-use crate::dynamo::{Requests, Session, TABLE, must_be_ok};
+use crate::dynamo::{Requests, Session, TABLE, ask, must_be_ok};
 use crate::error::Result;
 use crate::figure::{Basis, Figure, Goal, Row};
 use crate::http::Response;
@@ -20,10 +20,10 @@ use crate::proc::{open_files, resident};
 /// See the module.
 pub const FIGURE: Figure = Figure {
     name: "steady",
-    how: "Three nodes with the memory settings of a pod of 1 GiB get 1,000 requests a second for an hour. Five in ten overwrite 100,000 items of \
-          1 KB, three run a queue with a sparse index, one puts an item that expires after a minute, and one writes to a table with a stream. \
-          Each row is the mean of the last ten minutes, divided by that of the second ten. Disk is that of the table files, less the live bytes \
-          of the table with the stream.",
+    how: "Three nodes with the memory settings of a pod of 1 GiB fill their block caches by a Scan of a table that is then deleted. They get \
+          1,000 requests a second for an hour. Five in ten overwrite 100,000 items of 1 KB, three run a queue with a sparse index, one puts \
+          an item that expires after a minute, and one writes to a table with a stream. Each row is the mean of the last ten minutes, divided \
+          by that of the second ten. Disk is that of the table files, less the live bytes of the table with the stream.",
     run,
 };
 
@@ -31,6 +31,9 @@ const KEYS: usize = 100_000;
 const RATE: f64 = 1_000.0;
 const STREAMED: &str = "streamed";
 const EXPIRING: &str = "expiring";
+const FILLER: &str = "filler";
+/// Items of 1 KB: more than the block cache and the write buffer hold together.
+const FILLER_ITEMS: usize = 300_000;
 const QUEUE: Queue<'_> = Queue { name: "jobs", is_ascending: true };
 /// So many jobs wait in it.
 const WAITING: usize = 100;
@@ -75,6 +78,7 @@ impl Work for Mix {
 
 fn run(bench: &Bench) -> Result<Vec<Row>> {
     let mut cluster = bench.cluster("steady", Layout::PODS)?;
+    fill_block_caches(&cluster)?;
     let node = cluster.first()?;
     let mut session = Session::open(node.address())?;
     [TABLE, EXPIRING].into_iter().try_for_each(|table| session.create_table(table))?;
@@ -93,6 +97,24 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
         row.noted(format!("{second:.0} and {last:.0}"))
     };
     Ok(MEASURES.into_iter().zip(second.into_iter().zip(last)).map(row).collect())
+}
+
+/// Under the load alone, a node that leads little may take all the hour to fill its cache. That would look like a leak.
+fn fill_block_caches(cluster: &Cluster) -> Result<()> {
+    let first = cluster.first()?;
+    Session::open(first.address())?.create_table(FILLER)?;
+    fill_table(first, FILLER, FILLER_ITEMS, |number| token(number, 1_000))?;
+    let table = format!(r#""TableName":"{FILLER}""#);
+    for node in cluster.nodes() {
+        let mut session = Session::open(node.address())?;
+        let mut start = Some(String::new());
+        while let Some(member) = start {
+            let page = ask(&mut session, "Scan", &format!(r#"{table},"Select":"COUNT"{member}"#))?;
+            start =
+                page.get("LastEvaluatedKey").map(|key| format!(r#","ExclusiveStartKey":{key}"#));
+        }
+    }
+    ask(&mut Session::open(first.address())?, "DeleteTable", &table).map(drop)
 }
 
 /// The [`MEASURES`] of one period, summed over the nodes: in microseconds, megabytes, files and megabytes.
