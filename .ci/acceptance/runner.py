@@ -29,6 +29,7 @@ TIMED_OUT = 124
 SKIPPED = re.compile(r"^\s*(skipped: \D.*)", re.MULTILINE)
 # A benchmark prints this in place of a figure that it could not measure.
 VOID = re.compile(r'^figure: .*?"(void: [^"]*)"', re.MULTILINE)
+BELOW_FLOOR = re.compile(r"^ +(.*: misses its floor.*)", re.MULTILINE)
 FAILED_TEST = re.compile(r"^\s*(?:FAIL|TIMEOUT|SIG\w+) \[.* (\S+)$", re.MULTILINE)
 
 
@@ -126,12 +127,15 @@ class Run:
         ended = os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT)
         assert ended
         job, process, began = self.running.pop(ended.si_pid)
-        why = problem(process.wait(), self.log(job).read_text(errors="replace"))
+        log = self.log(job).read_text(errors="replace")
+        why = problem(process.wait(), log)
         minutes = (time.monotonic() - began) / 60
         if why and not job.stage and time.monotonic() >= self.deadline:
             print(f"== {job.name}: the budget has ended; the next run goes on with this build")
             return
         print(f"== {job.name}: {f'failed: {why}' if why else 'done'}, {minutes:.1f} minutes")
+        for row in BELOW_FLOOR.findall(log):
+            print(f"== {job.name}: {row}")
         if job.stage:
             self.outcome(job).write_text(json.dumps([why, minutes]))
         elif not why:
