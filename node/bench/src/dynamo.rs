@@ -179,8 +179,13 @@ impl Requests {
 
     /// One page of a Scan of the table, whose reply said where it begins.
     pub fn scan(&mut self, start: Option<&[u8]>) -> &[u8] {
+        self.scan_table(TABLE, start)
+    }
+
+    /// The same for any table.
+    pub fn scan_table(&mut self, table: &str, start: Option<&[u8]>) -> &[u8] {
         self.make("Scan", |body| {
-            put_table(TABLE, body);
+            put_table(table, body);
             if let Some(start) = start {
                 body.extend_from_slice(b",\"ExclusiveStartKey\":");
                 body.extend_from_slice(start);

@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::batches::{enable_expiry, fill, fill_table, token};
 use super::disk::table_bytes;
 use super::jobs::{self, JOBS, Queue};
+use super::scan;
 use crate::bench::{Bench, say};
 use crate::clock;
 use crate::cluster::{Cluster, Layout, NODES};
@@ -99,22 +100,20 @@ fn run(bench: &Bench) -> Result<Vec<Row>> {
     Ok(MEASURES.into_iter().zip(second.into_iter().zip(last)).map(row).collect())
 }
 
-/// Under the load alone, a node that leads little may take all the hour to fill its cache. That would look like a leak.
+/// Under the load alone, how fast a cache fills depends on what its node leads. One that is still filling would look like a leak.
 fn fill_block_caches(cluster: &Cluster) -> Result<()> {
     let first = cluster.first()?;
     Session::open(first.address())?.create_table(FILLER)?;
     fill_table(first, FILLER, FILLER_ITEMS, |number| token(number, 1_000))?;
-    let table = format!(r#""TableName":"{FILLER}""#);
     for node in cluster.nodes() {
-        let mut session = Session::open(node.address())?;
-        let mut start = Some(String::new());
-        while let Some(member) = start {
-            let page = ask(&mut session, "Scan", &format!(r#"{table},"Select":"COUNT"{member}"#))?;
-            start =
-                page.get("LastEvaluatedKey").map(|key| format!(r#","ExclusiveStartKey":{key}"#));
-        }
+        scan::pass(&mut Session::open(node.address())?, filler_page)?;
     }
+    let table = format!(r#""TableName":"{FILLER}""#);
     ask(&mut Session::open(first.address())?, "DeleteTable", &table).map(drop)
+}
+
+fn filler_page<'a>(requests: &'a mut Requests, start: Option<&[u8]>) -> &'a [u8] {
+    requests.scan_table(FILLER, start)
 }
 
 /// The [`MEASURES`] of one period, summed over the nodes: in microseconds, megabytes, files and megabytes.
